@@ -111,6 +111,8 @@ class ProgramKilledIT {
         user = tenant.path("pg_user").asText();
         password = tenant.path("pg_password").asText();
         Set<String> clean = files();
+        // Spare segments that are being made at this moment.
+        clean.removeIf(name -> name.endsWith(".tmp"));
         long[] back = new long[Rounds.of(3, 50)];
         for (int round = 0; round < back.length; round++) {
             String context = "seed=" + SEED + " round=" + round;

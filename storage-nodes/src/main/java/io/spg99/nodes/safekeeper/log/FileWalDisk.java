@@ -136,7 +136,7 @@ public final class FileWalDisk implements WalDisk {
 
     @Override
     public void write(Segment segment, int offset, ByteBuffer bytes) throws IOException {
-        FileChannel channel = writable(segment);
+        FileChannel channel = writable(segment, offset);
         changed.add(channel);
         long next = offset;
         while (bytes.hasRemaining()) {
@@ -216,7 +216,7 @@ public final class FileWalDisk implements WalDisk {
         }
     }
 
-    private FileChannel writable(Segment segment) throws IOException {
+    private FileChannel writable(Segment segment, int offset) throws IOException {
         FileChannel open = channels.get(segment);
         if (open != null) {
             return open;
@@ -229,7 +229,7 @@ public final class FileWalDisk implements WalDisk {
             boolean first = !Files.exists(directory.resolve(CONTROL));
             if (first) {
                 Files.createFile(file);
-            } else if (!spares.take(segmentSize, file)) {
+            } else if (!spares.take(segmentSize, file, offset == 0)) {
                 try (FileChannel sparse =
                         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
                     sparse.write(ByteBuffer.allocate(1), segmentSize - 1L);

@@ -1,6 +1,7 @@
 package io.spg99.nodes.safekeeper.log;
 
 import io.spg99.storage.file.DurableFiles;
+import io.spg99.storage.thread.Lull;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,11 +36,14 @@ public final class SpareSegments implements Closeable {
 
     private static final Duration DELAY = Duration.ofSeconds(1);
 
-    private static final int CHUNK = 1 << 20;
+    /** Linux may cache a file in pieces as large as its writes, and goes through a whole piece at each commit's write and sync. */
+    private static final int CHUNK = 32 << 10;
+
     private static final Logger LOG = LoggerFactory.getLogger(SpareSegments.class);
 
     private final Path directory;
     private final ScheduledExecutorService maker;
+    private final Lull afterStarts;
 
     /** Sizes for which spares are being made. */
     private final Set<Integer> making = new HashSet<>();
@@ -60,14 +64,16 @@ public final class SpareSegments implements Closeable {
             thread.setDaemon(true);
             return thread;
         });
+        this.afterStarts = new Lull(maker, DELAY);
     }
 
     /**
      * Gives a spare segment of that size the name {@code target}, which must not exist.
      *
-     * @return false if there is none; one is on its way then
+     * @param filled the writer has filled the segment before, and will likely want more; one that starts may never write anything
+     * @return false if there is none
      */
-    boolean take(int size, Path target) throws IOException {
+    boolean take(int size, Path target, boolean filled) throws IOException {
         boolean taken = false;
         int left = 0;
         for (Path spare : list(size)) {
@@ -77,7 +83,11 @@ public final class SpareSegments implements Closeable {
                 left++;
             }
         }
-        order(size, left < ENOUGH ? Duration.ZERO : DELAY);
+        if (filled) {
+            order(size, left < ENOUGH ? Duration.ZERO : DELAY);
+        } else {
+            afterStarts.then(() -> order(size, Duration.ZERO));
+        }
         return taken;
     }
 
@@ -97,11 +107,6 @@ public final class SpareSegments implements Closeable {
                             && !file.toString().endsWith(".tmp"))
                     .toList();
         }
-    }
-
-    /** Makes sure that spares of that size are there soon. */
-    public void order(int size) {
-        order(size, Duration.ZERO);
     }
 
     private synchronized void order(int size, Duration delay) {

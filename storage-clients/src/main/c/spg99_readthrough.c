@@ -111,6 +111,7 @@ enum
     FILLING = 1, /* the agent has it: being written into the file, or punched out */
     WRITING = 2, /* a process has it: being overwritten */
     CHECKING = 3, /* the agent has it, dirty, and looks whether the source has it as well */
+    IN_IMAGE = 4, /* missing, and the base image has it at the same place of the same file: it is read there */
     USED = 1,    /* with READABLE: read or written since the agent last looked */
     CUT = 2,     /* with READABLE: truncated away once; local and never fetched again */
     DIRTY = 4,   /* with READABLE: newer than the snapshot */
@@ -559,13 +560,28 @@ static struct entry *watched(int fd)
     return &entries[fds[fd].watched - 1];
 }
 
+#define NAME_BYTES 64
+
+/* Relative to the data directory. */
+static void name_of(const struct entry *entry, char *name)
+{
+    static const char *const forks[] = {"", "_fsm", "_vm", "_init"};
+    int length;
+
+    if (entry->database == 0)
+        length = snprintf(name, NAME_BYTES, "global/%u", entry->relation);
+    else
+        length = snprintf(name, NAME_BYTES, "base/%u/%u", entry->database, entry->relation);
+    length += snprintf(name + length, NAME_BYTES - (size_t) length, "%s", forks[entry->fork_segment >> 24 & 3]);
+    if ((entry->fork_segment & 0xFFFFFF) != 0)
+        snprintf(name + length, NAME_BYTES - (size_t) length, ".%u", entry->fork_segment & 0xFFFFFF);
+}
+
 /* Makes the sparse file unless it is there. */
 static int materialise(struct entry *entry)
 {
-    static const char *const forks[] = {"", "_fsm", "_vm", "_init"};
     struct patience patience = {0};
-    char path[64];
-    int length;
+    char path[NAME_BYTES];
     int fd;
     int error;
 
@@ -581,13 +597,7 @@ static int materialise(struct entry *entry)
         if (wait_more(&patience) != 0)
             return -1;
     }
-    if (entry->database == 0)
-        length = snprintf(path, sizeof(path), "global/%u", entry->relation);
-    else
-        length = snprintf(path, sizeof(path), "base/%u/%u", entry->database, entry->relation);
-    length += snprintf(path + length, sizeof(path) - (size_t) length, "%s", forks[entry->fork_segment >> 24 & 3]);
-    if ((entry->fork_segment & 0xFFFFFF) != 0)
-        snprintf(path + length, sizeof(path) - (size_t) length, ".%u", entry->fork_segment & 0xFFFFFF);
+    name_of(entry, path);
     fd = LIBC(open)(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     error = fd < 0 || LIBC(ftruncate)(fd, (off_t) entry->blocks * BLOCK) != 0 ? errno : 0;
     if (fd >= 0)
@@ -870,6 +880,9 @@ static int ensure(struct entry *entry, uint32_t first, uint32_t end)
     struct patience patience = {0};
     int64_t deadline_ms = 0;
 
+    /* They are wanted in this file: the source has them too. */
+    for (uint32_t block = first; block < end; block++)
+        change_state(entry, block, IN_IMAGE, MISSING);
     while (!readable(entry, first, end, &first))
     {
         if (deadline_ms == 0)
@@ -965,6 +978,30 @@ static ssize_t do_read(const struct io *io)
                               : LIBC(preadv)(io->fd, io->iov, io->iovcnt, io->offset);
 }
 
+/*
+ * Reads from the base image's file, if all blocks are to be read there: no copy is made, and the agent is not asked. A write that comes
+ * meanwhile goes to our own file, and counts as later. Whatever goes wrong, the agent can still bring them.
+ */
+static bool read_image(struct entry *entry, struct range range, const struct io *io)
+{
+    char path[sizeof(directory) + sizeof("/image/") + NAME_BYTES];
+    struct io there = *io;
+    ssize_t got;
+
+    for (uint32_t block = range.first; block < range.end; block++)
+    {
+        if (state_of(entry, block) != IN_IMAGE)
+            return false;
+    }
+    name_of(entry, path + snprintf(path, sizeof(path), "%s/image/", directory));
+    there.fd = LIBC(open)(path, O_RDONLY | O_CLOEXEC);
+    if (there.fd < 0)
+        return false;
+    got = do_read(&there);
+    LIBC(close)(there.fd);
+    return got == (ssize_t) io->length;
+}
+
 static ssize_t read_blocks(struct entry *entry, const struct io *io)
 {
     struct range range = range_of(io->offset, io->length);
@@ -980,6 +1017,8 @@ static ssize_t read_blocks(struct entry *entry, const struct io *io)
 
         if (!readable(entry, range.first, range.end, &obstacle))
         {
+            if (read_image(entry, range, io))
+                return (ssize_t) io->length;
             hit = false;
             if (ensure(entry, range.first, range.end) != 0)
                 return -1;
@@ -1025,6 +1064,8 @@ static int claim(struct entry *entry, uint32_t block, bool whole, uint32_t *old)
             if (change_state(entry, block, *old, WRITING))
                 return 0;
         }
+        else if (*old == IN_IMAGE)
+            change_state(entry, block, IN_IMAGE, MISSING);
         else if (*old == MISSING)
         {
             if (ensure(entry, block, block + 1) != 0)

@@ -13,6 +13,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.thread.Lull;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -35,7 +36,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +70,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** Changes whenever the making of the image changes. */
     private static final int RECIPE = 7;
 
-    /** Spare copies per image, 15 MB each; a start that finds none copies for itself (20 ms on a quiet machine). */
+    /** Spare copies per image, 15 MB each; a start that finds none does with a {@link ThinImage}, or copies for itself. */
     private static final int SPARES = 3;
 
     /** More than that are not kept when generations end. */
@@ -95,7 +95,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             task -> Thread.ofPlatform().name("spare-images").daemon().unstarted(task));
 
     /** An image in the local cache, with the spare copies that are ready. */
-    private record Cached(ImageInfo info, Path directory, ConcurrentLinkedDeque<Path> spares) {
+    private record Cached(
+            ImageInfo info, Path directory, ThinImage thin, ConcurrentLinkedDeque<Path> spares, Lull lull) {
         Path files() {
             return directory.resolve("files");
         }
@@ -149,7 +150,16 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         if (!takeSpare(cached, directory)) {
             copy(cached.files(), directory);
         }
-        refill(cached, REFILL_DELAY);
+        refillLater(cached);
+    }
+
+    /** As {@link #layOut}, for a directory that will be read through: if no spare copy is ready it is a {@link ThinImage}. */
+    void layOutForReadThrough(String image, Path directory) throws IOException {
+        Cached cached = load(image);
+        if (!takeSpare(cached, directory)) {
+            cached.thin().layOut(directory, user);
+        }
+        refillLater(cached);
     }
 
     @Override
@@ -200,7 +210,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     @Override
     public void discard(String image, Path pgdata) throws IOException {
         Cached cached = loaded.get(image);
-        if (cached != null && Files.isDirectory(pgdata) && cached.spares().size() < MAX_SPARES) {
+        if (cached != null
+                && Files.isDirectory(pgdata)
+                && !ThinImage.isThin(pgdata)
+                && cached.spares().size() < MAX_SPARES) {
             try {
                 FileTree.restore(cached.files(), pgdata);
                 Path spare = cached.newSpare(random);
@@ -275,13 +288,14 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return false;
     }
 
-    private void refill(Cached cached, Duration delay) {
-        refiller.schedule(() -> makeSpares(cached), delay.toMillis(), TimeUnit.MILLISECONDS);
+    private void refillLater(Cached cached) {
+        cached.lull().then(() -> makeSpares(cached));
     }
 
     private void makeSpares(Cached cached) {
         try {
-            while (cached.spares().size() < SPARES && !refiller.isShutdown()) {
+            // No more than were missing: those that are taken meanwhile are replaced after the next lull.
+            for (int missing = SPARES - cached.spares().size(); missing > 0 && !refiller.isShutdown(); missing--) {
                 Path spare = cached.newSpare(random);
                 copy(cached.files(), spare);
                 cached.spares().add(spare);
@@ -312,9 +326,15 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             }
             removeSpares(directory);
             ImageInfo info = ImageInfo.fromJson(Files.readAllBytes(directory.resolve("image.json")));
-            cached = new Cached(info, directory, new ConcurrentLinkedDeque<>());
-            loaded.put(key, cached);
-            refill(cached, Duration.ZERO);
+            Cached first = new Cached(
+                    info,
+                    directory,
+                    ThinImage.of(directory.resolve("files")),
+                    new ConcurrentLinkedDeque<>(),
+                    new Lull(refiller, REFILL_DELAY));
+            loaded.put(key, first);
+            refiller.execute(() -> makeSpares(first));
+            return first;
         }
         return cached;
     }

@@ -215,10 +215,11 @@ public final class ReadThroughCaches implements AutoCloseable {
                 laid.sizes(),
                 timed(new SnapshotBlocks(snapshot, threads)),
                 settings.withCacheLimit(cacheLimit));
-        laid.tell(agent);
+
         Cache cache =
                 new Cache(agent, store, new HotBlocks(objects, base.timeline()), snapshot, generation, cacheLimit);
         caches.put(pgdata, cache);
+        laid.tell(agent);
         threads.execute(() -> inherit(cache));
         threads.schedule(() -> hold(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -41,9 +41,11 @@ public final class SnapshotFiles implements StartFiles {
 
     @Override
     public void layOut(String image, Path directory) throws IOException {
-        images.layOut(image, directory);
         if (caches.isPresent()) {
+            images.layOutForReadThrough(image, directory);
             caches.get().layOut(directory);
+        } else {
+            images.layOut(image, directory);
         }
     }
 
@@ -82,7 +84,8 @@ public final class SnapshotFiles implements StartFiles {
             @Override
             public void lay(Path pgdata) throws IOException {
                 if (caches.isPresent()) {
-                    caches.get().start(store, objects, reader, base, generation, cacheLimit, content, pgdata);
+                    DataDirectory.Content held = ThinImage.heldBy(pgdata, content);
+                    caches.get().start(store, objects, reader, base, generation, cacheLimit, held, pgdata);
                 } else {
                     // Of all files, which may take longer than what was replaced is kept.
                     store.hold(generation, manifest);

@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,6 +69,7 @@ public final class ReadThrough implements AutoCloseable {
 
     private static final String MAP = "map";
     private static final String SOCKET = "socket";
+    private static final String IMAGE = "image";
 
     private static final int REQUEST = 16;
 
@@ -96,6 +98,9 @@ public final class ReadThrough implements AutoCloseable {
 
     /** PostgreSQL may write blocks of which nothing else is heard. */
     private static final Duration RECOUNT_UNUSED = Duration.ofMinutes(1);
+
+    /** About what that takes; it may be another process, which tells nobody when it is done. */
+    private static final Duration MAKING_A_FILE = Duration.ofNanos(200_000);
 
     private final Path pgdata;
     private final Path shared;
@@ -352,6 +357,22 @@ public final class ReadThrough implements AutoCloseable {
     /** The file is in the data directory, of the right size; its blocks are missing until somebody brings them. */
     public void present(RelationFile file) {
         markAll(require(file), 0, 0, PresenceMap.READABLE);
+    }
+
+    /**
+     * Lets PostgreSQL's processes read these blocks in the base image, until they are written: they are not fetched, not by {@link #fetch}
+     * either. To be called once, before PostgreSQL starts.
+     *
+     * @param image has them as the source does, in files of the same names
+     */
+    public void readInImage(Path image, List<BlockRange> ranges) throws IOException {
+        Files.createSymbolicLink(shared.resolve(IMAGE), image.toAbsolutePath());
+        for (BlockRange range : ranges) {
+            int index = require(range.file());
+            for (int block = range.first(); block < range.first() + range.count(); block++) {
+                map.change(index, block, PresenceMap.MISSING, PresenceMap.IN_IMAGE);
+            }
+        }
     }
 
     private void markAll(int index, int first, int count, int state) {
@@ -1055,10 +1076,19 @@ public final class ReadThrough implements AutoCloseable {
         }
     }
 
-    /** Makes the sparse file unless it is there, or somebody is making it. */
+    /** Makes the sparse file unless it is there. If somebody else is making it, waits for that. */
     private void materialise(int file) throws IOException {
-        if (!map.changePlace(file, PresenceMap.ABSENT, PresenceMap.CREATING)) {
-            return;
+        long deadline = System.nanoTime() + settings.attemptLimit().toNanos();
+        while (!map.changePlace(file, PresenceMap.ABSENT, PresenceMap.CREATING)) {
+            int place = map.place(file);
+            if (place == PresenceMap.HERE || place == PresenceMap.GONE) {
+                return;
+            }
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException("who makes a file does not finish: file="
+                        + map.file(file).path());
+            }
+            LockSupport.parkNanos(MAKING_A_FILE.toNanos());
         }
         Path path = pgdata.resolve(map.file(file).path());
         int outcome = PresenceMap.ABSENT;

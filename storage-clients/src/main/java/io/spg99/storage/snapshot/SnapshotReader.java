@@ -57,6 +57,10 @@ public final class SnapshotReader {
         return manifest;
     }
 
+    Path image() {
+        return image;
+    }
+
     /** Of another snapshot of the same timeline. */
     public SnapshotReader at(Manifest other) {
         return new SnapshotReader(store, other, image);

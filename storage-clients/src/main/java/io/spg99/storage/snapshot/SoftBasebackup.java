@@ -22,16 +22,22 @@ import java.util.TreeMap;
  * @param sizes   the files to be read through, in blocks
  * @param there   of these, the ones that are on the disk already, of the right size
  * @param present of their blocks, those that the base image has as the snapshot does
+ * @param inImage the same of the files that are not on the disk
+ * @param image   the base image's files
  */
 public record SoftBasebackup(
-        SortedMap<RelationFile, Integer> sizes, Set<RelationFile> there, List<BlockRange> present) {
+        SortedMap<RelationFile, Integer> sizes,
+        Set<RelationFile> there,
+        List<BlockRange> present,
+        List<BlockRange> inImage,
+        Path image) {
 
     /**
      * Makes directories and all files that are no relations. Init forks of unlogged relations are made too, and these relations'
      * other forks left out: recovery makes them anew from the init forks. Files that the base image has as they are stay as they
      * are, and are not in the table. Blocks for as long as that takes.
      *
-     * @param pgdata a copy of the base image that was not used since, or an empty directory; belongs to {@code user}
+     * @param pgdata a copy of the base image that was not used since, a part of one, or an empty directory; belongs to {@code user}
      * @param image  what {@code pgdata} holds
      */
     public static SoftBasebackup lay(SnapshotReader snapshot, Path pgdata, DataDirectory.Content image, OsUser user)
@@ -40,7 +46,8 @@ public record SoftBasebackup(
         Set<RelationFile> unlogged = unlogged(manifest);
         DataDirectory directory = new DataDirectory(pgdata);
         directory.makeSameNames(manifest, image, user);
-        SoftBasebackup made = new SoftBasebackup(new TreeMap<>(), new HashSet<>(), new ArrayList<>());
+        SoftBasebackup made = new SoftBasebackup(
+                new TreeMap<>(), new HashSet<>(), new ArrayList<>(), new ArrayList<>(), snapshot.image());
         for (SnapshotFile file : manifest.files()) {
             DataDirectory.Stamp stamp = image.files().get(file.path());
             if (file.isInImage(stamp)) {
@@ -53,6 +60,9 @@ public record SoftBasebackup(
                 made.sizes.put(relation.get(), file.blocks());
                 if (stamp != null) {
                     made.keep(pgdata, file, stamp, relation.get());
+                } else if (relation.get().fork() != RelationFile.Fork.FREE_SPACE_MAP) {
+                    // Free space maps are replaced by those of an estate, and fetched whole for the next one.
+                    addImageBlocks(file, relation.get(), made.inImage);
                 }
             }
         }
@@ -69,17 +79,24 @@ public record SoftBasebackup(
                 resized.setLength(file.size());
             }
         }
+        addImageBlocks(file, relation, present);
+    }
+
+    private static void addImageBlocks(SnapshotFile file, RelationFile relation, List<BlockRange> ranges) {
         for (SnapshotFile.Run run : file.runs()) {
             if (run.isIn(SnapshotFile.IMAGE)) {
-                present.add(new BlockRange(relation, run.first(), run.count()));
+                ranges.add(new BlockRange(relation, run.first(), run.count()));
             }
         }
     }
 
     /** Tells the agent, which was made with {@link #sizes}, what is there. To be called before PostgreSQL starts. */
-    public void tell(ReadThrough agent) {
+    public void tell(ReadThrough agent) throws IOException {
         there.forEach(agent::present);
         present.forEach(agent::present);
+        if (!inImage.isEmpty()) {
+            agent.readInImage(image, inImage);
+        }
     }
 
     /** All init forks. */

@@ -1,6 +1,7 @@
 package io.spg99.storage.readthrough;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -143,6 +144,73 @@ class ReadThroughTest {
         assertEquals(122, figures.totalBlocks());
         assertEquals(figures.fetchedBlocks(), figures.residentBlocks());
         assertTrue(figures.misses() >= 15 && figures.hits() >= 256, figures.toString());
+    }
+
+    /** Of the first ten blocks of the table; with other bytes than the source's, to tell where a read went. */
+    private Path image() throws IOException {
+        Path file = Files.createDirectories(root.resolve("image/base/5")).resolve("16384");
+        byte[] blocks = new byte[10 * BLOCK];
+        Arrays.fill(blocks, (byte) 99);
+        Files.write(file, blocks);
+        agent.readInImage(root.resolve("image"), List.of(new BlockRange(TABLE, 0, 10)));
+        return file;
+    }
+
+    @Test
+    void givenBlocksInTheImage_whenReadWrittenAndCut_thenNothingIsFetchedAndTheImageStaysAsItIs() throws Exception {
+        Path image = image();
+        byte[] before = Files.readAllBytes(image);
+        try (FileCalls reader = process();
+                FileCalls writer = process()) {
+            String fd = reader.call("open base/5/16384");
+            writer.call("open base/5/16384");
+            assertEquals(bytes(10, 99), reader.call("vector " + fd + " 0 " + 10 * BLOCK));
+            assertEquals(bytes(2, 99), reader.call("stream " + fd + " " + 2 * BLOCK));
+            assertEquals(0, agent.figures().residentBlocks());
+
+            writer.call("write " + fd + " 0 " + BLOCK + " 200");
+            assertEquals(bytes(1, 200), reader.call("read " + fd + " 0 " + BLOCK));
+
+            assertEquals("0", writer.call("truncate " + fd + " " + 5 * BLOCK));
+            assertEquals("0 0", reader.call("read " + fd + " " + 5 * BLOCK + " " + BLOCK));
+            writer.call("write " + fd + " " + 7 * BLOCK + " " + BLOCK + " 200");
+            assertEquals(bytes(1, 0), reader.call("read " + fd + " " + 5 * BLOCK + " " + BLOCK), "grown again");
+            assertEquals(bytes(1, 99), reader.call("read " + fd + " " + 4 * BLOCK + " " + BLOCK));
+        }
+        assertEquals(List.of(), source.requests);
+        assertArrayEquals(before, Files.readAllBytes(image));
+    }
+
+    @Test
+    void givenBlocksInTheImage_whenItWillNotDo_thenTheSourceBringsThem() throws Exception {
+        Path image = image();
+        try (FileCalls process = process()) {
+            String fd = process.call("open base/5/16384");
+            assertEquals(content(9, 2), process.call("read " + fd + " " + 9 * BLOCK + " " + 2 * BLOCK), "one of two");
+
+            process.call("write " + fd + " 0 100 0");
+            assertEquals(BLOCK + " " + (BLOCK - 100), process.call("read " + fd + " 0 " + BLOCK), "written in part");
+
+            Files.write(image, new byte[BLOCK + 1]);
+            assertEquals(content(1, 1), process.call("read " + fd + " " + BLOCK + " " + BLOCK), "too short");
+            Files.delete(image);
+            assertEquals(content(2, 1), process.call("read " + fd + " " + 2 * BLOCK + " " + BLOCK), "gone");
+        }
+    }
+
+    @Test
+    void givenAProcessThatIsMakingAFile_whenBlocksComeForIt_thenTheyAreFetchedOnce() throws Exception {
+        PresenceMap map = PresenceMap.open(shared.resolve("map"));
+        int file = map.indexOf(TABLE);
+        assertTrue(map.changePlace(file, PresenceMap.ABSENT, PresenceMap.CREATING));
+
+        var fetched = agent.fetch(List.of(new BlockRange(TABLE, 0, 1))).toCompletableFuture();
+        await("the block has come").until(() -> !source.requests.isEmpty());
+        Files.createFile(pgdata.resolve(TABLE.path()));
+        map.changePlace(file, PresenceMap.CREATING, PresenceMap.HERE);
+
+        fetched.get(10, TimeUnit.SECONDS);
+        assertEquals(List.of(new BlockRange(TABLE, 0, 1)), source.requests);
     }
 
     @Test

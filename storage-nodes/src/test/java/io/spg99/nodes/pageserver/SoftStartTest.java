@@ -185,6 +185,54 @@ class SoftStartTest {
         timeline.kill();
     }
 
+    /** As when many start at once. One may be made in between: then once more. */
+    private static void startWithoutSpareImage(TestTimelines.Timeline timeline) {
+        Awaitility.await("a start in a thin directory")
+                .atMost(TestTimelines.PATIENCE.multipliedBy(2))
+                .until(() -> {
+                    timelines.removeSpareImages();
+                    timeline.start();
+                    boolean thin = Files.exists(timeline.pgdata().resolve("spg99_thin"));
+                    if (!thin) {
+                        timeline.stop();
+                    }
+                    return thin;
+                });
+    }
+
+    @Test
+    void givenNoSpareImage_whenGenerationsStartAndChangeTheirCatalogs_thenNoneIsCopiedAndAllIsSound() throws Exception {
+        TestTimelines.Timeline timeline = timelines.timeline();
+        for (int round = 1; round <= 3; round++) {
+            startWithoutSpareImage(timeline);
+            try (Connection connection = timeline.connect()) {
+                long used = diskUse(timeline.pgdata().resolve("base"));
+                assertTrue(round > 1 || used < 2 << 20, "bytes=" + used);
+                Workload.run(
+                        connection,
+                        "CREATE EXTENSION IF NOT EXISTS amcheck",
+                        "CREATE TABLE made_" + round + " (id serial PRIMARY KEY, words text)",
+                        "VACUUM FULL pg_description",
+                        "VACUUM pg_class, pg_attribute",
+                        "SELECT bt_index_check(indexrelid, true) FROM pg_index");
+                assertEquals(
+                        "0",
+                        Workload.ask(
+                                connection, "SELECT count(*) FROM pg_class, verify_heapam(oid) WHERE relkind = 'r'"));
+                assertEquals(
+                        Integer.toString(round),
+                        Workload.ask(connection, "SELECT count(*) FROM pg_tables WHERE tablename LIKE 'made%'"));
+            }
+            // The second begins on a snapshot and an estate, the third replays WAL.
+            if (round == 1) {
+                timeline.stop();
+                timelines.redoWorker(timelines.objects).advance(timeline.job(timeline.prepare()));
+            } else {
+                timeline.kill();
+            }
+        }
+    }
+
     @Test
     void givenABitmapScan_whenPostgresAsksAhead_thenItWaitsForLess() throws Exception {
         AbsentStore store = new AbsentStore(timelines.objects);

@@ -53,6 +53,7 @@ import java.util.Properties;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.awaitility.Awaitility;
@@ -100,6 +101,20 @@ final class TestTimelines implements AutoCloseable {
     void assumeReadThrough() throws IOException {
         Assumptions.assumeTrue(
                 ReadThroughLibrary.install(root.resolve("native")).isPresent(), "the library was not built");
+    }
+
+    /** Takes all that are ready, and puts the making of more off. */
+    void removeSpareImages() throws IOException {
+        long ready;
+        try (Stream<Path> files = Files.list(root.resolve("images").resolve(images.key()))) {
+            ready = files.filter(file -> file.getFileName().toString().startsWith("spare-"))
+                    .count();
+        }
+        for (int i = 0; i < ready; i++) {
+            Path taken = root.resolve("taken");
+            images.layOut(images.key(), taken);
+            FileTree.delete(taken);
+        }
     }
 
     BaseFiles baseFiles() {

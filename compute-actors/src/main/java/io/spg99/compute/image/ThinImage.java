@@ -1,0 +1,81 @@
+package io.spg99.compute.image;
+
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.DataDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A base image without its relations: some twenty small files, kept in memory. The relations are 650 files, which take longer to copy than
+ * PostgreSQL to start, and of which a start reads a few blocks; in a thin directory they are read where the image lies.
+ */
+final class ThinImage {
+
+    /** In a thin directory: it is renamed between being laid out and its use. */
+    private static final String MARK = "spg99_thin";
+
+    /** Parents first. */
+    private final List<String> directories;
+
+    private final Map<String, byte[]> files;
+
+    private ThinImage(List<String> directories, Map<String, byte[]> files) {
+        this.directories = directories;
+        this.files = files;
+    }
+
+    /** @param image the files of a base image */
+    static ThinImage of(Path image) throws IOException {
+        List<String> directories = new ArrayList<>();
+        Map<String, byte[]> files = new TreeMap<>(Map.of(MARK, new byte[0]));
+        try (Stream<Path> all = Files.walk(image)) {
+            for (Path path : all.toList()) {
+                String name = image.relativize(path).toString();
+                if (isRelation(name)) {
+                    continue;
+                }
+                if (Files.isDirectory(path)) {
+                    directories.add(name);
+                } else {
+                    files.put(name, Files.readAllBytes(path));
+                }
+            }
+        }
+        return new ThinImage(directories, files);
+    }
+
+    /** @param directory must not exist */
+    void layOut(Path directory, OsUser user) throws IOException {
+        for (String name : directories) {
+            user.createPrivateDirectory(directory.resolve(name));
+        }
+        for (Map.Entry<String, byte[]> file : files.entrySet()) {
+            user.writePrivate(directory.resolve(file.getKey()), file.getValue());
+        }
+    }
+
+    static boolean isThin(Path directory) {
+        return Files.exists(directory.resolve(MARK));
+    }
+
+    /** What a directory that was laid out, thin or whole, holds of its image. */
+    static DataDirectory.Content heldBy(Path directory, DataDirectory.Content image) {
+        if (!isThin(directory)) {
+            return image;
+        }
+        Map<String, DataDirectory.Stamp> held = new TreeMap<>(image.files());
+        held.keySet().removeIf(ThinImage::isRelation);
+        return new DataDirectory.Content(image.directories(), held);
+    }
+
+    private static boolean isRelation(String name) {
+        return RelationFile.parse(name).isPresent();
+    }
+}

@@ -181,6 +181,10 @@ extern const char *GetConfigOption(const char *name, bool missing_ok, bool restr
 /* autovacuum.h: the setting autovacuum. */
 extern bool autovacuum_start_daemon;
 
+/* latch.h */
+extern void *MyLatch;
+extern void SetLatch(void *latch);
+
 /* xact.h: SyncCommitLevel; "on" is REMOTE_FLUSH. */
 #define SYNCHRONOUS_COMMIT_REMOTE_FLUSH 3
 
@@ -209,6 +213,7 @@ static bool hold_postmaster = false;
 static bool hold_startup = false;
 static bool promote_when_replayed = false;
 static bool was_held = false;
+static bool autovacuum_put_off = false;
 
 static void
 refuse(const char *reason)
@@ -328,6 +333,8 @@ guard_authentication(void *port, int status)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != PostmasterPid)
         _exit(2); /* it died before the line above */
+    /* Only the postmaster is to take it for off. */
+    autovacuum_start_daemon |= autovacuum_put_off;
     if (next_authentication_hook)
         next_authentication_hook(port, status);
 }
@@ -410,6 +417,32 @@ read_settings(void)
     }
 }
 
+/* The postmaster starts the launcher when it next wakes. */
+static void
+start_autovacuum(int signal_number)
+{
+    int saved = errno;
+
+    (void) signal_number;
+    autovacuum_start_daemon |= autovacuum_put_off;
+    SetLatch(MyLatch);
+    errno = saved;
+}
+
+/*
+ * One process less while the first client waits. The agent sends SIGUSR2 when that is over, for which the postmaster has no use of its own;
+ * its children set their own handlers. SIGHUP would do, but has every process read its configuration again, and keep its own copy of it.
+ */
+static void
+put_off_autovacuum(void)
+{
+    struct sigaction action = {.sa_handler = start_autovacuum, .sa_flags = SA_RESTART};
+
+    autovacuum_put_off = autovacuum_start_daemon;
+    if (sigaction(SIGUSR2, &action, NULL) == 0)
+        autovacuum_start_daemon = false;
+}
+
 /* Runs in the postmaster, before its first child and before it listens. */
 static void
 hold_recovery(void)
@@ -421,8 +454,7 @@ hold_recovery(void)
         errfinish(__FILE__, __LINE__, __func__);
     }
     read_settings();
-    /* One process less while the first client waits. The agent has the configuration read again when that is over. */
-    autovacuum_start_daemon = false;
+    put_off_autovacuum();
     hold_startup = true;
     promote_when_replayed = true;
     was_held = true;

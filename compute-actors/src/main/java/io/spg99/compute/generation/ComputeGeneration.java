@@ -281,6 +281,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** How often autovacuum was. */
     private int putOff;
 
+    /** The owner has asked for figures meanwhile. */
+    private boolean measureLater;
+
     /** True if logins have changed since the running look at them began. */
     private boolean loginsChanged;
 
@@ -591,11 +594,19 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Is asked for only when somebody has used the server. */
     private Behavior<GenerationCommand> onMeasure() {
         usedSinceLook = true;
+        // It takes a session: for a server that has just started, that waits with autovacuum for those in line.
+        measureLater = timers.isTimerActive(Timer.AUTOVACUUM) && node.line().isBusy();
+        if (!measureLater) {
+            measure();
+        }
+        return this;
+    }
+
+    private void measure() {
         if (state == State.SERVING && !steps.containsKey(Step.MEASURE)) {
             WriterAddress address = writer.orElseThrow();
             start(Step.MEASURE, () -> new Counted(node.measure(spec, address)));
         }
-        return this;
     }
 
     private Behavior<GenerationCommand> onCounted(GenerationEvent.Figures figures) {
@@ -658,7 +669,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             timers.startSingleTimer(Timer.AUTOVACUUM, StartAutovacuum.INSTANCE, AUTOVACUUM_LATER);
             return this;
         }
-        process.ifPresent(PostgresProcess::reload);
+        process.ifPresent(PostgresProcess::startAutovacuum);
+        if (measureLater) {
+            measureLater = false;
+            measure();
+        }
         return onLoginsChanged();
     }
 

@@ -77,7 +77,7 @@ final class ServerConfiguration {
                 tcp_keepalives_interval = 5
                 tcp_keepalives_count = 3
 
-                # Said because the guard makes a server begin without, until this is read again.
+                # The guard lets a server that was held start it a moment later.
                 autovacuum = on
 
                 # Size.

@@ -61,8 +61,10 @@ class ComputeGenerationTest {
         // A tenant does not see what kind of process another role's is.
         try (Connection agent = AgentSession.open(socket)) {
             String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'autovacuum launcher'";
-            await().until(() -> ask(agent, launchers).equals("1")
-                    && ask(agent, "SHOW autovacuum").equals("on"));
+            String configured = ask(agent, "SELECT pg_conf_load_time()");
+            assertEquals("on", ask(agent, "SHOW autovacuum"));
+            await().until(() -> ask(agent, launchers).equals("1"));
+            assertEquals(configured, ask(agent, "SELECT pg_conf_load_time()"), "no process reads its settings again");
         }
         generation.stop();
     }

@@ -318,9 +318,9 @@ public final class PostgresProcess {
         }
     }
 
-    /** Tells a server to read its configuration again. Does not block for long. */
-    public void reload() {
-        signal("HUP");
+    /** A server that was held has no autovacuum until this is called; to any other it means nothing. Does not block for long. */
+    public void startAutovacuum() {
+        signal("USR2");
     }
 
     /**
@@ -344,6 +344,10 @@ public final class PostgresProcess {
      * @param dataDirectory nobody else's: every {@code postgres} process that has it as its working directory is killed
      */
     public static void removeRemains(Path dataDirectory) throws IOException {
+        // The search goes through all of the machine's processes: thousands, where many databases are awake.
+        if (hasEndedInOrder(dataDirectory)) {
+            return;
+        }
         List<ProcessHandle> killed = new ArrayList<>();
         for (ProcessHandle handle : running(dataDirectory)) {
             LOG.info("killing a PostgreSQL process that was left over: pid={} data={}", handle.pid(), dataDirectory);
@@ -361,6 +365,20 @@ public final class PostgresProcess {
             }
         }
         removeSharedMemory(dataDirectory);
+    }
+
+    /** A postmaster has run there, has seen the shutdown through, and has removed its lock file: that it does after its last child's end. */
+    private static boolean hasEndedInOrder(Path dataDirectory) {
+        try {
+            if (Files.size(dataDirectory.resolve("postmaster.opts")) == 0
+                    || Files.exists(dataDirectory.resolve("postmaster.pid"))) {
+                return false;
+            }
+            PgControl control = PgControl.read(dataDirectory);
+            return control.isShutDown() || control.isShutDownInRecovery();
+        } catch (IOException e) {
+            return false; // nothing is known of it
+        }
     }
 
     /** The postmaster of this data directory, its children, and orphans of one that is gone. */

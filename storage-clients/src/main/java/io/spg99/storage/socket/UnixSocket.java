@@ -11,6 +11,8 @@ import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.CancelledKeyException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -59,8 +61,10 @@ public final class UnixSocket extends Socket {
 
     private final Path path;
     private final SocketChannel channel;
-    private final Selector readable;
-    private final Selector writable;
+
+    /** One for both directions: each takes two descriptors, and each process that this JVM starts has to close them all. */
+    private final Selector selector;
+
     private final ByteBuffer ahead = ByteBuffer.allocate(BUFFER).flip();
     private volatile int timeoutMillis;
 
@@ -68,8 +72,7 @@ public final class UnixSocket extends Socket {
     public UnixSocket(Path path) throws IOException {
         this.path = path;
         this.channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-        this.readable = Selector.open();
-        this.writable = Selector.open();
+        this.selector = Selector.open();
     }
 
     /** Whether a socket can have this name at all. */
@@ -81,8 +84,6 @@ public final class UnixSocket extends Socket {
     public void connect(SocketAddress ignored, int connectTimeoutMillis) throws IOException {
         channel.connect(UnixDomainSocketAddress.of(path));
         channel.configureBlocking(false);
-        channel.register(readable, SelectionKey.OP_READ);
-        channel.register(writable, SelectionKey.OP_WRITE);
     }
 
     @Override
@@ -111,7 +112,7 @@ public final class UnixSocket extends Socket {
                     if (timeoutMillis == PROBE_MILLIS) {
                         throw NothingReceivedException.INSTANCE;
                     }
-                    await(readable, timeoutMillis);
+                    await(SelectionKey.OP_READ, timeoutMillis);
                 }
             }
 
@@ -143,7 +144,7 @@ public final class UnixSocket extends Socket {
                 ByteBuffer from = ByteBuffer.wrap(bytes, offset, length);
                 while (from.hasRemaining()) {
                     if (channel.write(from) == 0) {
-                        await(writable, 0);
+                        await(SelectionKey.OP_WRITE, 0);
                     }
                 }
             }
@@ -151,12 +152,13 @@ public final class UnixSocket extends Socket {
     }
 
     /** @param limitMillis 0 for none */
-    private void await(Selector selector, int limitMillis) throws IOException {
+    private void await(int operation, int limitMillis) throws IOException {
         int selected;
         try {
+            channel.register(selector, operation);
             selected = selector.select(limitMillis);
             selector.selectedKeys().clear();
-        } catch (ClosedSelectorException e) {
+        } catch (ClosedSelectorException | ClosedChannelException | CancelledKeyException e) {
             throw closed();
         }
         if (Thread.currentThread().isInterrupted()) {
@@ -188,8 +190,7 @@ public final class UnixSocket extends Socket {
     @Override
     public void close() throws IOException {
         channel.close();
-        readable.close();
-        writable.close();
+        selector.close();
     }
 
     @Override

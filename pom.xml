@@ -40,7 +40,7 @@
     <error-prone.version>2.52.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine. -->
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions</test.jvm.args>
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -577,6 +577,7 @@
             <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:MetaspaceSize=256m</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>

@@ -42,6 +42,9 @@ final class CommitBench extends Benchmark {
     /** Its shared_buffers and max_connections are, or exceed, what stock PostgreSQL begins with. */
     private static final String PROFILE = "L2";
 
+    /** Few, so that the compilers get a processor: they have a lower priority. */
+    private static final int WARM_UP_CLIENTS = 4;
+
     private static final String LOOPBACK = "127.0.0.1";
 
     private static final Duration STREAMING_LIMIT = Duration.ofSeconds(60);
@@ -71,6 +74,13 @@ final class CommitBench extends Benchmark {
             description = "pgbench's protocol: simple, extended or prepared (default: ${DEFAULT-VALUE}).")
     private String protocol;
 
+    @Option(
+            names = "--warm-up",
+            defaultValue = "30",
+            description =
+                    "Seconds of a first run through the Gateway, in which the JVM compiles (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
+
     @Override
     void measure(Path directory) throws Exception {
         System.out.println("starting the platform, PostgreSQL, and PostgreSQL with standbys in " + directory);
@@ -96,6 +106,9 @@ final class CommitBench extends Benchmark {
                 System.out.println("filling: " + peer.name());
                 peer.fill(scale);
             }
+            if (warmUp > 0) {
+                peers.getFirst().run(WARM_UP_CLIENTS, Duration.ofSeconds(warmUp), options(WARM_UP_CLIENTS));
+            }
             for (int count : clients) {
                 measure(peers, count);
             }
@@ -106,14 +119,20 @@ final class CommitBench extends Benchmark {
         }
     }
 
+    /**
+     * pgbench prepares statements with calls that block a thread: one whose other clients are in transactions would wait for a server
+     * connection that these hold, with any pooler.
+     */
+    private List<String> options(int count) {
+        return List.of("--protocol=" + protocol, "--jobs=" + count);
+    }
+
     private void measure(List<PgBench> peers, int count) throws IOException {
         Map<String, List<PgBench.Result>> results = new LinkedHashMap<>();
-        // pgbench prepares statements with calls that block a thread: one whose other clients are in transactions
-        // would wait for a server connection that these hold, with any pooler.
-        List<String> options = List.of("--protocol=" + protocol, "--jobs=" + count);
+
         for (int round = 0; round <= rounds; round++) { // the first one warms up
             for (PgBench peer : peers) {
-                PgBench.Result result = peer.run(count, Duration.ofSeconds(seconds), options);
+                PgBench.Result result = peer.run(count, Duration.ofSeconds(seconds), options(count));
                 System.out.printf(
                         "%2d clients  round %d  %-28s %8.0f tps%s%n",
                         count, round, peer.name(), result.tps(), round == 0 ? "  (warm-up)" : "");

@@ -27,7 +27,8 @@ final class IdleBench extends Benchmark {
             SELECT name, current_setting(name) FROM pg_settings WHERE name IN (
                 'shared_buffers', 'max_connections', 'max_worker_processes', 'max_parallel_workers', 'max_wal_senders',
                 'max_replication_slots', 'max_locks_per_transaction', 'wal_buffers', 'autovacuum_max_workers',
-                'autovacuum_naptime', 'checkpoint_timeout', 'huge_pages')
+                'autovacuum_naptime', 'checkpoint_timeout', 'huge_pages', 'max_prepared_transactions',
+                'max_logical_replication_workers', 'min_dynamic_shared_memory', 'pg_stat_statements.max')
             """;
 
     @Option(names = "--databases", defaultValue = "100", description = "Databases (default: ${DEFAULT-VALUE}).")
@@ -86,6 +87,9 @@ final class IdleBench extends Benchmark {
             while (rows.next()) {
                 settings.put(rows.getString(1), rows.getString(2));
             }
+        }
+        if (settings.containsKey("pg_stat_statements.max")) {
+            settings.put("shared_preload_libraries", "pg_stat_statements");
         }
         return settings;
     }

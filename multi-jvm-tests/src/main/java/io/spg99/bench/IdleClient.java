@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class IdleClient extends ByteToMessageDecoder {
 
     private static final int HEADER_BYTES = 5;
+    private static final int ACCEPTED = 0;
     private static final int SASL = 10;
     private static final int SASL_CONTINUE = 11;
 
@@ -51,6 +52,7 @@ final class IdleClient extends ByteToMessageDecoder {
     private final String password;
     private CompletableFuture<IdleClient> ready = new CompletableFuture<>();
     private @Nullable Channel channel;
+    private volatile long acceptedNanos;
 
     private IdleClient(String user, String database, String password) {
         this.user = user;
@@ -94,6 +96,11 @@ final class IdleClient extends ByteToMessageDecoder {
                         ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
                         "postgresql"))
                 .build();
+    }
+
+    /** When its password was accepted, by {@link System#nanoTime}: only from then on does it wait for its database. */
+    long acceptedNanos() {
+        return acceptedNanos;
     }
 
     void close() {
@@ -151,7 +158,9 @@ final class IdleClient extends ByteToMessageDecoder {
 
     private void onAuthentication(Channel to, ByteBuf body) throws GeneralSecurityException {
         int code = body.readInt();
-        if (code == SASL) {
+        if (code == ACCEPTED) {
+            acceptedNanos = System.nanoTime();
+        } else if (code == SASL) {
             byte[] data = ("n,," + FIRST).getBytes(StandardCharsets.UTF_8);
             send(to, 'p', out -> {
                 string(out, "SCRAM-SHA-256");

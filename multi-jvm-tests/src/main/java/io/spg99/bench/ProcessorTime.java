@@ -74,7 +74,7 @@ final class ProcessorTime {
     }
 
     /** To the nanosecond for those with one thread, as PostgreSQL's have: ticks would lose most of a short one. */
-    private static long own(long pid) throws IOException {
+    static long own(long pid) throws IOException {
         Path process = Path.of("/proc/" + pid);
         try (Stream<Path> threads = Files.list(process.resolve("task"))) {
             if (threads.count() == 1) {

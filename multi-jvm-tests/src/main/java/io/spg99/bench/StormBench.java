@@ -8,6 +8,7 @@ import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +60,7 @@ final class StormBench extends Benchmark {
     private List<String> settings = List.of();
 
     /**
-     * @param waits from the first client's connect to each one's row, in the order in which they came; none for those that failed
+     * @param waits from the first client's connect to each one's row, in the order in which their passwords were accepted; none for those that failed
      * @param failures why
      */
     private record Storm(List<Duration> waits, List<String> failures) {
@@ -104,7 +105,7 @@ final class StormBench extends Benchmark {
 
     private void measure(DevProcess dev, Fleet fleet, LocalFleet stock, EventLoopGroup loops) throws Exception {
         System.out.printf(
-                "%n%-8s %8s %8s %8s %8s %7s %10s %8s %8s %8s %6s%n",
+                "%n%-8s %8s %8s %8s %8s %7s %10s %8s %8s %8s %8s %6s%n",
                 "",
                 "wakes/s",
                 "first ms",
@@ -113,6 +114,7 @@ final class StormBench extends Benchmark {
                 "failed",
                 "overtaken",
                 "CPU ms",
+                "in JVM",
                 "stock/s",
                 "CPU ms",
                 "ratio");
@@ -124,7 +126,9 @@ final class StormBench extends Benchmark {
             }
             ProcessorTime.Group ours = ProcessorTime.all(dev);
             long used = -ProcessorTime.of(ours);
+            long inJvm = -ProcessorTime.own(dev.process().pid());
             Storm storm = wake(dev, fleet, loops);
+            inJvm += ProcessorTime.own(dev.process().pid());
             used += ProcessorTime.of(ours);
             fleet.sleep(databases);
             double stockPerSecond = stock.size() * 1e9 / stock.start().toNanos();
@@ -136,7 +140,7 @@ final class StormBench extends Benchmark {
                 ratios.add(ratio);
             }
             System.out.printf(
-                    "%-8s %8.1f %8.0f %8.0f %8.0f %7d %10d %8.1f %8.1f %8.1f %6.2f%n",
+                    "%-8s %8.1f %8.0f %8.0f %8.0f %7d %10d %8.1f %8.1f %8.1f %8.1f %6.2f%n",
                     round == 0 ? "warm-up" : "round " + round,
                     storm.perSecond(),
                     waits.percentileMillis(0),
@@ -145,6 +149,7 @@ final class StormBench extends Benchmark {
                     storm.failures().size(),
                     storm.overtaken(),
                     used / 1e6 / databases,
+                    inJvm / 1e6 / databases,
                     stockPerSecond,
                     stockUsed / 1e6 / stock.size(),
                     ratio);
@@ -154,14 +159,20 @@ final class StormBench extends Benchmark {
                 "%n%d databases at once, median of %d rounds: ratio of wakes to starts of stock servers %.2f%n",
                 databases,
                 rounds,
-                ratios.stream().sorted().skip(rounds / 2).findFirst().orElse(Double.NaN));
+                ratios.isEmpty()
+                        ? Double.NaN
+                        : CommitBench.median(ratios.stream()
+                                .mapToDouble(Double::doubleValue)
+                                .sorted()
+                                .toArray()));
         ColdStartBench.printPhases(before, ColdStartBench.phases(dev.api()));
     }
 
     private static Storm wake(DevProcess dev, Fleet fleet, EventLoopGroup loops) throws Exception {
         SslContext tls = IdleClient.tls();
         int port = Integer.parseInt(dev.get("gateway_port"));
-        List<CompletableFuture<Duration>> rows = new ArrayList<>();
+        record Row(long acceptedNanos, Duration after) {}
+        List<CompletableFuture<Row>> rows = new ArrayList<>();
         List<CompletableFuture<IdleClient>> clients = new ArrayList<>();
         long begin = System.nanoTime();
         for (Fleet.Member member : fleet.members()) {
@@ -169,18 +180,20 @@ final class StormBench extends Benchmark {
                     IdleClient.connect(loops, tls, port, member.user(), member.name(), member.password());
             clients.add(client);
             rows.add(client.thenCompose(open -> open.ask(Fleet.QUERY))
-                    .thenApply(answered -> Duration.ofNanos(System.nanoTime() - begin)));
+                    .thenApply(answered ->
+                            new Row(answered.acceptedNanos() - begin, Duration.ofNanos(System.nanoTime() - begin))));
         }
-        List<Duration> waits = new ArrayList<>();
+        List<Row> served = new ArrayList<>();
         List<String> failures = new ArrayList<>();
-        for (CompletableFuture<Duration> row : rows) {
+        for (CompletableFuture<Row> row : rows) {
             try {
-                waits.add(row.get(LIMIT_SECONDS, TimeUnit.SECONDS));
+                served.add(row.get(LIMIT_SECONDS, TimeUnit.SECONDS));
             } catch (ExecutionException | TimeoutException e) {
                 failures.add(String.valueOf(e.getCause() == null ? e : e.getCause()));
             }
         }
         clients.forEach(client -> client.thenAccept(IdleClient::close));
-        return new Storm(waits, failures);
+        served.sort(Comparator.comparingLong(Row::acceptedNanos));
+        return new Storm(served.stream().map(Row::after).toList(), failures);
     }
 }

@@ -112,7 +112,7 @@ class ProgramKilledIT {
         password = tenant.path("pg_password").asText();
         Set<String> clean = files();
         // Spare segments that are being made at this moment.
-        clean.removeIf(name -> name.endsWith(".tmp"));
+        clean.removeIf(name -> name.matches("[0-9-]+[.]tmp"));
         long[] back = new long[Rounds.of(3, 50)];
         for (int round = 0; round < back.length; round++) {
             String context = "seed=" + SEED + " round=" + round;

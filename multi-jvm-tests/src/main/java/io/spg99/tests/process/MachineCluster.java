@@ -298,7 +298,9 @@ public final class MachineCluster implements AutoCloseable {
                     .append(machines.address(machine))
                     .append(":6432");
         }
-        return "jdbc:postgresql://%s/%s?sslmode=verify-full&sslrootcert=%s".formatted(hosts, database, authority());
+        // As docs/CLUSTER.md says: a Gateway may be back, and the next one gone, before PgJDBC would try it again.
+        return "jdbc:postgresql://%s/%s?hostRecheckSeconds=0&sslmode=verify-full&sslrootcert=%s"
+                .formatted(hosts, database, authority());
     }
 
     /**

@@ -8,6 +8,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -15,6 +16,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.concurrent.Future;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /** Who may know whom (docs/ARCHITECTURE.md), and what an actor may not do. */
 @AnalyzeClasses(packages = "io.spg99", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -92,6 +94,23 @@ class ArchitectureTest {
             .orShould()
             .dependOnClassesThat(resideInAPackage("java.sql.."))
             .because("an actor's dispatcher is never blocked: pipeToSelf");
+
+    @ArchTest
+    static final ArchRule actors_name_their_loggers = classes()
+            .that(DescribedPredicate.<JavaClass>describe(
+                    "log as actors",
+                    c -> c.isTopLevelClass()
+                            && c.getMethodCallsFromSelf().stream().anyMatch(ofContext("getLog"))))
+            .should()
+            .callMethodWhere(ofContext("setLoggerName"))
+            .because(
+                    "Pekko names a logger after whoever asks for it first: if that is its own timer, all below WARN is lost");
+
+    private static DescribedPredicate<JavaMethodCall> ofContext(String method) {
+        return DescribedPredicate.describe(
+                method,
+                call -> call.getName().equals(method) && call.getTargetOwner().isAssignableTo(ActorContext.class));
+    }
 
     @ArchTest
     static final ArchRule packages_say_what_belongs_in_them = classes()

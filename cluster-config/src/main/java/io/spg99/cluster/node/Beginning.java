@@ -122,6 +122,7 @@ final class Beginning extends AbstractBehavior<Beginning.Message> {
             Set<String> known,
             Executor blocking) {
         super(context);
+        context.setLoggerName(Beginning.class);
         this.timers = timers;
         this.cluster = Cluster.get(context.getSystem());
         this.self = settings.host() + ":" + settings.port();

@@ -71,6 +71,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
             Executor blocking,
             Clock clock) {
         super(context);
+        context.setLoggerName(CertificateRenewal.class);
         this.identities = identities;
         this.names = names;
         this.blocking = blocking;

@@ -29,6 +29,7 @@ final class LostComputes {
     /** @param lost run on an actor: must not block */
     static Behavior<?> watch(Runnable lost) {
         return Behaviors.<Message>setup(context -> {
+            context.setLoggerName(LostComputes.class);
             Cluster.get(context.getSystem())
                     .subscriptions()
                     .tell(Subscribe.create(

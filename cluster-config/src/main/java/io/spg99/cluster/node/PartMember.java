@@ -79,6 +79,7 @@ final class PartMember extends AbstractBehavior<PartMember.Message> {
             Behavior<?> part,
             Listener listener) {
         super(context);
+        context.setLoggerName(PartMember.class);
         this.name = name;
         this.timers = timers;
         this.listener = listener;

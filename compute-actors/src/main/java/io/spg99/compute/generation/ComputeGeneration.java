@@ -355,6 +355,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             ActorRef<GenerationEvent> owner,
             boolean inLine) {
         super(context);
+        context.setLoggerName(ComputeGeneration.class);
         this.timers = timers;
         this.spec = spec;
         this.node = node;

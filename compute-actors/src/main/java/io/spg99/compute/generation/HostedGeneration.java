@@ -71,6 +71,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
             Function<ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
             ActorRef<GenerationEvent> owner) {
         super(context);
+        context.setLoggerName(HostedGeneration.class);
         this.number = number;
         this.timers = timers;
         this.owner = owner;

@@ -61,6 +61,7 @@ public final class Placement
      */
     public Behavior<Receptionist.Listing> follow(Optional<ActorRef<GenerationHost.Begin>> own) {
         return Behaviors.setup(context -> {
+            context.setLoggerName(Placement.class);
             context.getSystem().receptionist().tell(Receptionist.subscribe(GenerationHost.KEY, context.getSelf()));
             return Behaviors.receiveMessage(listing -> {
                 places = Stream.concat(

@@ -75,6 +75,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
             ActorRef<GenerationHost.Begin> host,
             ActorRef<GenerationEvent> owner) {
         super(context);
+        context.setLoggerName(RemoteGeneration.class);
         this.number = spec.generation();
         this.timers = timers;
         this.owner = owner;

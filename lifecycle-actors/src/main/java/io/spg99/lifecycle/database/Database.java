@@ -412,6 +412,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             ActorRef<ClusterSharding.ShardCommand> shard,
             DatabaseServices services) {
         super(memory.key(), SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2));
+        context.setLoggerName(Database.class);
         this.context = context;
         this.timers = timers;
         this.id = id;

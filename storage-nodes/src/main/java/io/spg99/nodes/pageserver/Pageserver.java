@@ -44,6 +44,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     private Pageserver(
             ActorContext<PageserverCommand> context, PageserverSettings settings, SnapshotMaker maker, Clock clock) {
         super(context);
+        context.setLoggerName(Pageserver.class);
         this.settings = settings;
         this.maker = maker;
         this.clock = clock;

@@ -120,6 +120,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             Executor workers,
             Clock clock) {
         super(context);
+        context.setLoggerName(PageserverTimeline.class);
         this.timers = timers;
         this.timeline = timeline;
         this.settings = settings;

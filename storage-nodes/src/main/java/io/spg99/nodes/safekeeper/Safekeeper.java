@@ -129,6 +129,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
 
     private Safekeeper(ActorContext<SafekeeperCommand> context, Parts parts, List<TimelineId> known) {
         super(context);
+        context.setLoggerName(Safekeeper.class);
         this.id = parts.settings().id();
         this.parts = parts;
         this.unopened = new HashSet<>(known);

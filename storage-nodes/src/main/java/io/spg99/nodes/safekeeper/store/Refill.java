@@ -114,6 +114,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private Refill(ActorContext<Message> context, TimerScheduler<Message> timers, World world) {
         super(context);
+        context.setLoggerName(Refill.class);
         this.world = world;
         this.timers = timers;
         timers.startSingleTimer(Tick.SCAN, Duration.ofMillis(200));

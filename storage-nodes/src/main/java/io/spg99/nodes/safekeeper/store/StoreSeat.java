@@ -136,6 +136,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private StoreSeat(ActorContext<StoreMessage> context, TimerScheduler<StoreMessage> timers, Home home) {
         super(context);
+        context.setLoggerName(StoreSeat.class);
         this.claim = home.seat().claim;
         this.home = home;
         this.timers = timers;

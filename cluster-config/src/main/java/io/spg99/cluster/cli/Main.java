@@ -26,6 +26,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
+        Thread.currentThread().setUncaughtExceptionHandler(Main::end);
         CommandLine commandLine = new CommandLine(new Main());
         for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {
             commandLine.addSubcommand(subcommand);
@@ -42,6 +43,16 @@ public final class Main {
         commandLine.setUsageHelpAutoWidth(true);
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         System.exit(commandLine.execute(arguments));
+    }
+
+    /** After an Error, such as of a damaged jar, the threads of a platform that is half started would keep the process alive for ever. */
+    private static void end(Thread main, Throwable error) {
+        try {
+            System.err.println("spg99: failed: " + error + logHint());
+            LoggerFactory.getLogger(Main.class).error("command failed", error);
+        } finally {
+            System.exit(1);
+        }
     }
 
     private static String logHint() {

@@ -179,6 +179,11 @@ final class HandoffBench extends Benchmark {
         print("in 3 s before a handoff", usual, scaled.size());
         if (restarts > 0) {
             print("from a stop to a commit after the next start", stops, restarts);
+            System.out.printf(
+                    "%-44s %8.2f %8.2f%n",
+                    "ratio of handoffs to the median of that",
+                    pauses.medianMillis() / stops.medianMillis(),
+                    pauses.percentileMillis(99) / stops.medianMillis());
         }
         ratio(commits, scaled);
     }
@@ -205,7 +210,7 @@ final class HandoffBench extends Benchmark {
                     ratios.stream().mapToDouble(Double::doubleValue).sorted().toArray();
             System.out.printf(
                     "transactions in the 10 s after a switch, over those before at the same profile: median %.2f, least %.2f%n",
-                    sorted[sorted.length / 2], sorted[0]);
+                    CommitBench.median(sorted), sorted[0]);
         }
     }
 

@@ -220,6 +220,6 @@ final class ReadBench extends Benchmark {
             }
         }
         Arrays.sort(ratios);
-        System.out.printf("select-only: median ratio %.3f%n", ratios[rounds / 2]);
+        System.out.printf("select-only: median ratio %.3f%n", CommitBench.median(ratios));
     }
 }

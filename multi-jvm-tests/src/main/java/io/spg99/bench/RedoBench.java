@@ -84,7 +84,7 @@ final class RedoBench extends Benchmark {
                 scale,
                 rounds,
                 seconds,
-                ratios[rounds / 2],
+                CommitBench.median(ratios),
                 lags.stream().mapToLong(Long::longValue).max().orElse(0) / (double) (1 << 20));
         with.api().stop(with.get("tenant"), with.get("database"));
         long began = System.nanoTime();

@@ -107,7 +107,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         TICK,
         LOG,
         STATEMENTS,
-        AUTOVACUUM,
+        CHORES,
         LEAVE,
         IN_LINE,
         PLACE
@@ -135,13 +135,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private static final int EXECUTED_AT_ONCE = 50;
 
     /** The first client is through by then, and nothing needs to be vacuumed sooner. */
-    private static final Duration AUTOVACUUM_LATER = Duration.ofSeconds(1);
+    private static final Duration CHORES_LATER = Duration.ofSeconds(1);
 
     /** After a handoff clients wait for the next writer, which needs the processors more than this one's end. */
     private static final Duration LEAVE_LATER = Duration.ofMillis(500);
 
-    /** While others wait for their start it is put off, so many times at most. */
-    private static final int AUTOVACUUM_PUT_OFF = 60;
+    /** While others wait for their start they are put off, so many times at most. */
+    private static final int CHORES_PUT_OFF = 60;
 
     /** After a handoff or a crash the machine has better things to do first than to remove what is left. */
     private static final Duration REMOVE_LATER = Duration.ofSeconds(3);
@@ -208,7 +208,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         INSTANCE
     }
 
-    private enum StartAutovacuum implements Internal {
+    private enum ChoresDue implements Internal {
         INSTANCE
     }
 
@@ -239,7 +239,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Map<Step, BlockingStep<Internal>> steps = new EnumMap<>(Step.class);
 
     private final Map<String, Duration> phases = new LinkedHashMap<>();
-    private final Optional<StartLine.Place> place;
+
+    /** In the line of starts, and later in that of chores. */
+    private Optional<StartLine.Place> place = Optional.empty();
+
     private State state = State.WAITING;
     private Optional<PostgresProcess> process = Optional.empty();
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
@@ -278,7 +281,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Since the last PrepareHandOver. */
     private Optional<Farewell> farewell = Optional.empty();
 
-    /** How often autovacuum was. */
+    /** See {@link #doChores}. */
+    private boolean choresDue;
+
+    /** How often they were. */
     private int putOff;
 
     /** The owner has asked for figures meanwhile. */
@@ -362,13 +368,21 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.owner = owner;
         this.statements = new StatementWatch(spec.databaseName());
         this.launchedAt = node.clock().instant();
-        ActorRef<GenerationCommand> self = context.getSelf();
-        this.place = inLine ? Optional.of(node.line().join(() -> self.tell(ItsTurn.INSTANCE))) : Optional.empty();
-        if (place.map(StartLine.Place::isStarting).orElse(true)) {
+        // The Gateway's clock may be ahead.
+        Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
+        if (!inLine || join(node.line(), since)) {
             prepare();
         } else {
             timers.startTimerWithFixedDelay(Timer.IN_LINE, InLine.INSTANCE, Duration.ZERO, IN_LINE_INTERVAL);
         }
+    }
+
+    /** @return true if it need not wait for {@link ItsTurn} */
+    private boolean join(StartLine line, Instant since) {
+        ActorRef<GenerationCommand> self = getContext().getSelf();
+        StartLine.Place taken = line.join(since, () -> self.tell(ItsTurn.INSTANCE));
+        place = Optional.of(taken);
+        return taken.isStarting();
     }
 
     private Behavior<GenerationCommand> onInLine() {
@@ -383,6 +397,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             timers.cancel(Timer.IN_LINE);
             phases.put("line", Duration.between(launchedAt, node.clock().instant()));
             prepare();
+        } else if (state == State.SERVING && choresDue) {
+            doChores();
         }
         return this;
     }
@@ -448,7 +464,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case Tick tick -> onTick();
             case HasLogged hasLogged -> onHasLogged();
             case LogDue due -> onLogDue();
-            case StartAutovacuum now -> onStartAutovacuum();
+            case ChoresDue now -> onChoresDue();
             case StatementsDue due -> onStatementsDue();
             case Leave now -> onLeave();
             case RemoveNow now -> remove();
@@ -595,8 +611,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Is asked for only when somebody has used the server. */
     private Behavior<GenerationCommand> onMeasure() {
         usedSinceLook = true;
-        // It takes a session: for a server that has just started, that waits with autovacuum for those in line.
-        measureLater = timers.isTimerActive(Timer.AUTOVACUUM) && node.line().isBusy();
+        // It takes a session: where many have just started, that is one of the chores.
+        measureLater = choresDue && (node.line().isBusy() || node.chores().isBusy());
         if (!measureLater) {
             measure();
         }
@@ -660,22 +676,37 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         return address -> self.tell(new LookedLast(node.lastLook(statements, address)));
     }
 
-    /** The guard lets a server that was held begin without. */
-    private Behavior<GenerationCommand> onStartAutovacuum() {
+    /** Those who start come first. When they are through, all that have waited for that would be in their clients' way at once. */
+    private Behavior<GenerationCommand> onChoresDue() {
         if (state != State.SERVING) {
             return this;
         }
-        if (node.line().isBusy() && putOff < AUTOVACUUM_PUT_OFF) {
+        if (node.line().isBusy() && putOff < CHORES_PUT_OFF) {
             putOff++;
-            timers.startSingleTimer(Timer.AUTOVACUUM, StartAutovacuum.INSTANCE, AUTOVACUUM_LATER);
-            return this;
+            timers.startSingleTimer(Timer.CHORES, ChoresDue.INSTANCE, CHORES_LATER);
+        } else if (join(node.chores(), launchedAt)) {
+            doChores();
         }
+        return this;
+    }
+
+    /** What a start leaves for later: autovacuum, without which the guard lets a held server begin, figures, and a look at logins. */
+    private void doChores() {
+        choresDue = false;
+        timers.startSingleTimer(Timer.PLACE, LeavePlace.INSTANCE, PLACE_LIMIT);
         process.ifPresent(PostgresProcess::startAutovacuum);
         if (measureLater) {
             measureLater = false;
             measure();
         }
-        return onLoginsChanged();
+        onLoginsChanged();
+    }
+
+    /** The look at logins takes longest of the chores; a change of logins may ask for one before their turn. */
+    private void upkeepEnded() {
+        if (!choresDue) {
+            leavePlace();
+        }
     }
 
     /** One look at a time, and the next when everybody knows what the last one has found. */
@@ -691,6 +722,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private Behavior<GenerationCommand> onKept(ComputeNode.Logins logins) {
         steps.remove(Step.UPKEEP);
+        upkeepEnded();
         if (state == State.ENDING) {
             return proceedToEnd();
         }
@@ -880,6 +912,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             return proceedToEnd(); // it was interrupted
         }
         if (failed.step() == Step.UPKEEP || failed.step() == Step.LOGINS) {
+            upkeepEnded();
             getContext().getLog().info("logins may be known late: reason={}", failed.reason());
             return this;
         }
@@ -967,7 +1000,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         lookEvery(Attention.OFTEN);
         timers.startTimerWithFixedDelay(Timer.STATEMENTS, StatementsDue.INSTANCE, STATEMENTS_INTERVAL);
         if (!spec.prepareOnly()) {
-            timers.startSingleTimer(Timer.AUTOVACUUM, StartAutovacuum.INSTANCE, AUTOVACUUM_LATER);
+            choresDue = true;
+            timers.startSingleTimer(Timer.CHORES, ChoresDue.INSTANCE, CHORES_LATER);
         }
         become(State.SERVING, "managed configuration holds");
         ActorRef<GenerationCommand> self = getContext().getSelf();

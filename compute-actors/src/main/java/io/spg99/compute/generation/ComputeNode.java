@@ -122,6 +122,8 @@ public class ComputeNode implements AutoCloseable {
     private final ServerConfiguration configuration;
     private final SpareServers spares;
     private final StartLine line;
+    private final StartLine chores =
+            new StartLine(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
     private final Optional<Cgroups> limits = Cgroups.ofThisProcess();
 
     /**
@@ -197,6 +199,11 @@ public class ComputeNode implements AutoCloseable {
     /** Where those wait that are to start here. */
     StartLine line() {
         return line;
+    }
+
+    /** Where those wait that have started, with what they have left for later. */
+    StartLine chores() {
+        return chores;
     }
 
     ComputeSettings settings() {

@@ -1,6 +1,8 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.safekeeper.TimelineBase;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -16,6 +18,7 @@ import java.util.OptionalInt;
  * @param writer       of a candidate: the running generation whose WAL it follows until it is told to take over
  * @param failures     starts of the database that came to nothing since it was last ready; of a candidate: candidates of this
  *                     writer that did
+ * @param wantedSince  when its first client began to wait, if that is known: its place among those that wait for their start
  */
 public record GenerationSpec(
         String databaseId,
@@ -27,7 +30,8 @@ public record GenerationSpec(
         int configured,
         Profile profile,
         OptionalInt writer,
-        int failures) {
+        int failures,
+        Optional<Instant> wantedSince) {
 
     /** A candidate. */
     public boolean prepareOnly() {

@@ -1,12 +1,17 @@
 package io.spg99.compute.generation;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
  * Starts of a node's generations, so many at one time, first come first served. When many databases are wanted at once each would
  * otherwise slow down all others, and all would be there only at the end. For any thread; nobody blocks.
+ *
+ * <p>Who came first is told by a time: on their way from the Gateway wishes pass half a dozen actors, perhaps a recovery from the journal, and overtake
+ * each other.
  */
 final class StartLine {
 
@@ -19,10 +24,13 @@ final class StartLine {
     /** One start's place. */
     final class Place {
 
+        private final Instant since;
+        private final long number = joined++;
         private final Runnable called;
         private Stage stage = Stage.WAITING;
 
-        private Place(Runnable called) {
+        private Place(Instant since, Runnable called) {
+            this.since = since;
             this.called = called;
         }
 
@@ -42,7 +50,9 @@ final class StartLine {
 
     private int starting;
 
-    private final Deque<Place> waiting = new ArrayDeque<>();
+    private long joined;
+    private final Queue<Place> waiting = new PriorityQueue<>(
+            Comparator.<Place, Instant>comparing(place -> place.since).thenComparingLong(place -> place.number));
 
     /** @param atOnce at least 1 */
     StartLine(int atOnce) {
@@ -55,10 +65,11 @@ final class StartLine {
     /**
      * Its turn may have come when this returns.
      *
+     * @param since  when it was first wanted
      * @param called otherwise, when it comes, by whoever makes room; must not block
      */
-    synchronized Place join(Runnable called) {
-        Place place = new Place(called);
+    synchronized Place join(Instant since, Runnable called) {
+        Place place = new Place(since, called);
         if (starting < atOnce) {
             starting++;
             place.stage = Stage.STARTING;

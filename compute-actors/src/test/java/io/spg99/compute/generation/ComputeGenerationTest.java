@@ -11,6 +11,8 @@ import io.spg99.compute.testing.TestSafekeeper;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -96,12 +98,35 @@ class ComputeGenerationTest {
     }
 
     @Test
+    void givenOthersAtTheirChores_whenOneHasStarted_thenItServesAndAutovacuumWaitsForItsTurn() throws Exception {
+        TestDatabase database = new TestDatabase(KIT);
+        ComputeNode node = database.node();
+        List<StartLine.Place> others = new ArrayList<>();
+        while (!node.chores().isBusy()) {
+            others.add(node.chores().join(Instant.EPOCH, () -> {}));
+        }
+        others.removeLast().over();
+
+        TestDatabase.Run generation = database.start(2, node);
+        try (Connection agent =
+                AgentSession.open(generation.configured().writer().socket().orElseThrow())) {
+            String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'autovacuum launcher'";
+            await().until(node.chores()::isBusy);
+            assertEquals("0", ask(agent, launchers));
+            others.getFirst().over();
+            await().until(() -> ask(agent, launchers).equals("1"));
+        }
+        await("its place is free again").until(node.chores().join(Instant.EPOCH, () -> {})::isStarting);
+        generation.stop();
+    }
+
+    @Test
     void givenAsManyStartsAsThereMayBe_whenMoreCome_thenTheyWaitAndStartInTheirOrder() throws Exception {
         TestDatabase first = new TestDatabase(KIT);
         TestDatabase second = new TestDatabase(KIT);
         first.settings = first.settings.withStartsAtOnce(1);
         ComputeNode node = first.node();
-        StartLine.Place taken = node.line().join(() -> {});
+        StartLine.Place taken = node.line().join(Instant.EPOCH, () -> {});
 
         TestDatabase.Run one = first.start(2, node);
         TestDatabase.Run other = second.start(2, node);
@@ -113,7 +138,7 @@ class ComputeGenerationTest {
         taken.over();
 
         assertTrue(one.configured().phases().containsKey("line"));
-        assertTrue(node.line().join(() -> {}).isStarting(), "its place is free again");
+        assertTrue(node.line().join(Instant.EPOCH, () -> {}).isStarting(), "its place is free again");
         assertTrue(one.stop().orderly());
     }
 }

@@ -46,7 +46,17 @@ class GenerationMessagesTest {
     /** Also what {@link PlacementTest} and {@link RemoteGenerationTest} begin. */
     static GenerationSpec spec(String databaseId, int generation, OptionalInt writer, int failures) {
         return new GenerationSpec(
-                databaseId, "app", "tnt_1", "image", BASE, generation, 3, Profile.L1, writer, failures);
+                databaseId,
+                "app",
+                "tnt_1",
+                "image",
+                BASE,
+                generation,
+                3,
+                Profile.L1,
+                writer,
+                failures,
+                Optional.of(Instant.ofEpochSecond(1_800_000_000, 123_456_000)));
     }
 
     @AfterAll
@@ -153,7 +163,8 @@ class GenerationMessagesTest {
                             sent.configured(),
                             sent.profile(),
                             sent.writer(),
-                            sent.failures()));
+                            sent.failures(),
+                            sent.wantedSince()));
             assertEquals(BASE.timeline(), sent.base().timeline());
             assertEquals(BASE.systemIdentifier(), sent.base().systemIdentifier());
             assertEquals(owner, copy.owner());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ class StartLineTest {
     private final List<String> called = new ArrayList<>();
 
     private StartLine.Place join(StartLine line, String name) {
-        return line.join(() -> called.add(name));
+        return line.join(Instant.EPOCH, () -> called.add(name));
     }
 
     @Test
@@ -43,6 +44,19 @@ class StartLineTest {
         c.over();
 
         assertEquals(List.of("c", "d", "e"), called);
+    }
+
+    @Test
+    void givenOneThatWasWantedEarlier_whenItJoinsLater_thenItIsCalledFirst() {
+        StartLine line = new StartLine(1);
+        StartLine.Place starting = join(line, "starting");
+        line.join(Instant.ofEpochMilli(2), () -> called.add("second"));
+        StartLine.Place first = line.join(Instant.ofEpochMilli(1), () -> called.add("first"));
+
+        starting.over();
+        first.over();
+
+        assertEquals(List.of("first", "second"), called);
     }
 
     @Test

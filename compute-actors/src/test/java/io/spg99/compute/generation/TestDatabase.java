@@ -90,7 +90,17 @@ final class TestDatabase {
             this.generation = generation;
             this.node = node;
             this.spec = new GenerationSpec(
-                    id, name, role, image, base, generation, known, Profile.L1, OptionalInt.empty(), 0);
+                    id,
+                    name,
+                    role,
+                    image,
+                    base,
+                    generation,
+                    known,
+                    Profile.L1,
+                    OptionalInt.empty(),
+                    0,
+                    Optional.empty());
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }

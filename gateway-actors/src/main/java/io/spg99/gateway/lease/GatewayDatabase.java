@@ -1,6 +1,7 @@
 package io.spg99.gateway.lease;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,7 +44,7 @@ final class GatewayDatabase {
     sealed interface Command {}
 
     /** @param connections client connections that count as activity of the database */
-    record Checkout(LeaseHolder holder, int connections, boolean onlyIfAwake) implements Command {}
+    record Checkout(LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since) implements Command {}
 
     /** The holder has so many of them now. */
     record Count(LeaseHolder holder, int connections, int waiting, int idle) implements Command {}
@@ -136,6 +137,9 @@ final class GatewayDatabase {
     private final Map<LeaseHolder, Draining> draining = new HashMap<>();
     /** An Acquire is under way. */
     private boolean acquiring;
+    /** Of the first client that waits for its answer. */
+    private Optional<Instant> wantedSince = Optional.empty();
+
     /** It does not wake the database. */
     private boolean acquiringIfAwake;
     /** Before it one was sent that did not, whose refusal may be under way. */
@@ -226,6 +230,7 @@ final class GatewayDatabase {
         if (lease.isPresent() && !acquiring) {
             grantWaiting(lease.get());
         } else {
+            wantedSince = wantedSince.or(() -> Optional.of(checkout.since()));
             if (acquiring && acquiringIfAwake && !checkout.onlyIfAwake()) {
                 sendAcquire();
                 refusalOfQuiet = true;
@@ -461,6 +466,7 @@ final class GatewayDatabase {
     /** There is an answer, or nobody wants one any more. */
     private void acquired() {
         acquiring = false;
+        wantedSince = Optional.empty();
         refusalOfQuiet = false;
         coming = Optional.empty();
         timers.cancel(AcquireAgain.INSTANCE);
@@ -468,7 +474,7 @@ final class GatewayDatabase {
 
     private void sendAcquire() {
         acquiringIfAwake = holders.values().stream().filter(Holder::waits).allMatch(Holder::onlyIfAwake);
-        tell(new LeaseCommand.Acquire(settings.gateway(), acquiringIfAwake, events));
+        tell(new LeaseCommand.Acquire(settings.gateway(), acquiringIfAwake, wantedSince, events));
         timers.startSingleTimer(AcquireAgain.INSTANCE, AcquireAgain.INSTANCE, settings.acquireRetry());
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.gateway.lease;
 
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -26,9 +27,16 @@ public final class GatewayRegistry {
      *
      * @param connections client connections that count as activity of the database
      * @param onlyIfAwake not worth waking it
+     * @param since       when the first of its clients began to wait
      */
-    public record Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake)
-            implements Command {}
+    public record Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since)
+            implements Command {
+
+        /** Of somebody who begins to wait now. */
+        public Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake) {
+            this(databaseId, holder, connections, onlyIfAwake, Instant.now());
+        }
+    }
 
     /**
      * The holder has so many of them now.
@@ -139,7 +147,8 @@ public final class GatewayRegistry {
 
     private void onCheckout(Checkout checkout) {
         child(checkout.databaseId())
-                .tell(new GatewayDatabase.Checkout(checkout.holder(), checkout.connections(), checkout.onlyIfAwake()));
+                .tell(new GatewayDatabase.Checkout(
+                        checkout.holder(), checkout.connections(), checkout.onlyIfAwake(), checkout.since()));
     }
 
     /** For somebody who becomes a holder. */

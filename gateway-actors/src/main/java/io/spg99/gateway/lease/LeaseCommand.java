@@ -1,6 +1,8 @@
 package io.spg99.gateway.lease;
 
 import io.spg99.gateway.GatewayMessage;
+import java.time.Instant;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -23,10 +25,14 @@ public sealed interface LeaseCommand extends GatewayMessage {
     /** Name of the asking Gateway, unique in the cluster and per start. */
     String gateway();
 
-    /** @param onlyIfAwake the clients that want it are no reason to wake the database: refused if it sleeps */
-    record Acquire(String gateway, boolean onlyIfAwake, ActorRef<LeaseEvent> replyTo) implements LeaseCommand {
+    /**
+     * @param onlyIfAwake the clients that want it are no reason to wake the database: refused if it sleeps
+     * @param since       when the first of them began to wait, if that is known: databases start in this order
+     */
+    record Acquire(String gateway, boolean onlyIfAwake, Optional<Instant> since, ActorRef<LeaseEvent> replyTo)
+            implements LeaseCommand {
         public Acquire(String gateway, ActorRef<LeaseEvent> replyTo) {
-            this(gateway, false, replyTo);
+            this(gateway, false, Optional.empty(), replyTo);
         }
     }
 

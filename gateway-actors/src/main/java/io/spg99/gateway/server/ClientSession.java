@@ -369,9 +369,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     // ---- waiting for a server connection
 
     private void waitForServer() {
+        // A new one has waited since its login, also for its pool's thread.
+        if (phase != Phase.JOINING) {
+            waitingSinceNanos = System.nanoTime();
+        }
         phase = Phase.WAITING;
         told = false;
-        waitingSinceNanos = System.nanoTime();
         pool.enqueue(this);
     }
 

@@ -14,6 +14,7 @@ import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.session.StatementCache;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -461,7 +462,15 @@ final class ServerPool implements LeaseHolder {
         if (!asked || (askedQuietly && !onlyIfAwake)) {
             asked = true;
             askedQuietly = onlyIfAwake;
-            gateway.registry().tell(new GatewayRegistry.Checkout(databaseId, this, counted, onlyIfAwake));
+            long waited =
+                    waiting.stream().mapToLong(ClientSession::waitedNanos).max().orElse(0);
+            gateway.registry()
+                    .tell(new GatewayRegistry.Checkout(
+                            databaseId,
+                            this,
+                            counted,
+                            onlyIfAwake,
+                            Instant.now().minusNanos(waited)));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -231,6 +232,21 @@ class GatewayDatabaseTest {
         Session next = new Session().checkout();
         expectAcquire();
         next.told.expectNoMessage(A_MOMENT);
+    }
+
+    @Test
+    void givenSeveralThatWait_whenAcquireIsRepeated_thenItSaysSinceWhenTheFirstOneDoes() {
+        Instant first = Instant.ofEpochSecond(1);
+        registry.tell(new GatewayRegistry.Checkout("db", new Session(), 1, false, first));
+        new Session().checkout();
+        assertEquals(
+                Optional.of(first),
+                database.expectMessageClass(LeaseCommand.Acquire.class).since());
+        database.expectNoMessage(A_MOMENT);
+        time.timePasses(RETRY);
+        assertEquals(
+                Optional.of(first),
+                database.expectMessageClass(LeaseCommand.Acquire.class).since());
     }
 
     @Test

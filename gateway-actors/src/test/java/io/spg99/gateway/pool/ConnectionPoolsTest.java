@@ -132,11 +132,11 @@ class ConnectionPoolsTest {
 
     @Test
     void givenNoWriter_whenAHealthCheckComes_thenItIsRefusedAndWakesNothing() {
-        gateway(new LeaseCommand.Acquire("gw1", true, one.ref()));
+        gateway(new LeaseCommand.Acquire("gw1", true, Optional.empty(), one.ref()));
         assertEquals("57P03", one.expectMessageClass(LeaseEvent.Refused.class).sqlState());
         database.expectNoMessage(Duration.ZERO);
         ready(2);
-        gateway(new LeaseCommand.Acquire("gw1", true, one.ref()));
+        gateway(new LeaseCommand.Acquire("gw1", true, Optional.empty(), one.ref()));
         one.expectMessage(granted(2));
     }
 

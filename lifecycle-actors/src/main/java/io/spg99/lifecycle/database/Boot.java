@@ -145,6 +145,9 @@ final class Boot {
          */
         boolean announce(Existing database, WriterAddress writer);
 
+        /** The one before has ended unasked, while somebody used it. */
+        boolean replacesLostWriter();
+
         /** Gateways may use the writer. */
         void admit(Existing database, WriterAddress writer);
 
@@ -448,7 +451,8 @@ final class Boot {
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
-        if (world.announce(database, accepting.writer())) {
+        // Those whose writer was lost wait to commit.
+        if (world.announce(database, accepting.writer()) && !world.replacesLostWriter()) {
             world.followSoon(followLater(starting));
         } else {
             world.follow(database, accepting.writer());

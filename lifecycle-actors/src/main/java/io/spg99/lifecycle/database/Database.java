@@ -266,6 +266,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boolean leaving;
         /** A writer was wanted at a time when none could be started. */
         boolean wakeLater;
+        /** Since when a client waits for the next writer, as its Gateway says. */
+        Optional<Instant> wantedSince = Optional.empty();
+
         /** A writer was lost: whoever used it may have another. */
         boolean interrupted;
         /** Catalog writes: at most one is under way; {@code projectAgain} if something changed meanwhile. */
@@ -716,7 +719,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 database.configured(),
                 services.profiles().apply(database.chosenProfile()),
                 writer,
-                failures);
+                failures,
+                life.wantedSince);
         ActorRef<GenerationCommand> ref = context.spawn(
                 services.generation().apply(start, generationEvents), childName("generation-" + generation));
         context.watchWith(ref, new GenerationTerminated(generation));
@@ -1576,6 +1580,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     return Effect().none();
                 }
                 if (!acquire.onlyIfAwake()) {
+                    life.wantedSince = database.lifecycle() == Lifecycle.READY ? Optional.empty() : acquire.since();
                     life.lastUsed = Optional.of(now());
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(acquire));
@@ -1788,6 +1793,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
 
         @Override
+        public boolean replacesLostWriter() {
+            return life.interrupted;
+        }
+
+        @Override
         public void admit(Existing database, WriterAddress writer) {
             tellPoolsOfWriter(database, writer);
         }
@@ -1824,6 +1834,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void ready(Existing database, Optional<ColdStarts.Wake> wake) {
+            life.wantedSince = Optional.empty();
             life.readySince = Optional.of(now());
             handoff.over();
             context.getSelf().tell(Proceed.INSTANCE);

@@ -26,6 +26,7 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -238,6 +239,18 @@ class DatabaseTest {
         world.database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
         assertEquals(2, world.expectPools(PoolsCommand.WriterComing.class).generation());
         world.expectPools(PoolsCommand.FromGateway.class);
+    }
+
+    @Test
+    void givenAClientThatHasWaited_whenItWakesTheDatabase_thenTheGenerationKnowsSinceWhen() {
+        world.create();
+        Optional<Instant> since = Optional.of(Samples.AT);
+        world.database.tell(
+                new Database.FromGateway(new LeaseCommand.Acquire("gw1", false, since, world.gateway.getRef())));
+        world.expectPools(PoolsCommand.FromGateway.class);
+        world.say(PoolsEvent.Demand.INSTANCE);
+        world.boot(2);
+        assertEquals(since, world.started.getLast().wantedSince());
     }
 
     @Test

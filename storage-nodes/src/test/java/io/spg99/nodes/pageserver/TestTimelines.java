@@ -338,7 +338,8 @@ final class TestTimelines implements AutoCloseable {
                                     configured,
                                     profile,
                                     OptionalInt.empty(),
-                                    0),
+                                    0,
+                                    Optional.empty()),
                             node,
                             owner.getRef()));
             actor.tell(new GenerationCommand.Recover(

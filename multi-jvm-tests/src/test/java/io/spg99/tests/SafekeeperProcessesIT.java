@@ -49,7 +49,7 @@ class SafekeeperProcessesIT {
 
     @AfterEach
     void endEverything() throws IOException {
-        launched.forEach(Process::destroyForcibly);
+        launched.forEach(program -> program.destroyForcibly().onExit().join());
         safekeepers.values().forEach(SafekeeperProcess::close);
         FileTree.delete(directory);
     }

@@ -124,7 +124,7 @@ final class ImageBuilder {
     }
 
     private String run(String input, List<String> command) throws IOException {
-        return Programs.run(user.command(command), PostgresProcess.environment(), input, DEADLINE);
+        return Programs.run(user, command, PostgresProcess.environment(), input, DEADLINE);
     }
 
     /** Checks that the shutdown checkpoint is the first record of a segment, and takes the bytes up to its end. */

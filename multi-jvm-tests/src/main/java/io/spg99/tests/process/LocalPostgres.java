@@ -61,7 +61,8 @@ public final class LocalPostgres implements AutoCloseable {
         Path parent = user.createPrivateDirectory(directory.resolve("cluster"));
         Path data = parent.resolve("data");
         Programs.run(
-                user.command(List.of(
+                user,
+                List.of(
                         binaries.program("initdb").toString(),
                         "--pgdata=" + data,
                         "--username=local",
@@ -69,7 +70,7 @@ public final class LocalPostgres implements AutoCloseable {
                         "--locale=C",
                         "--locale-provider=builtin",
                         "--builtin-locale=C.UTF-8",
-                        "--encoding=UTF8")),
+                        "--encoding=UTF8"),
                 PostgresProcess.environment(),
                 "",
                 LIMIT);

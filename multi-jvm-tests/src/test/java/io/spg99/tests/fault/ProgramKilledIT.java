@@ -100,7 +100,7 @@ class ProgramKilledIT {
 
     @AfterEach
     void endEverything() throws IOException {
-        dev.process().destroyForcibly();
+        dev.kill();
         FileTree.delete(directory);
     }
 

@@ -45,7 +45,7 @@ class ReplacedSafekeepersIT {
 
     @AfterEach
     void endEverything() throws IOException {
-        programs.forEach(Process::destroyForcibly);
+        programs.forEach(program -> program.destroyForcibly().onExit().join());
         started.forEach(SafekeeperProcess::close);
         FileTree.delete(directory);
     }

@@ -102,7 +102,8 @@ public final class InstalledPostgres {
         String said;
         try {
             said = Programs.run(
-                    user.command(List.of(program.toString(), "--version")),
+                    user,
+                    List.of(program.toString(), "--version"),
                     PostgresProcess.environment(),
                     "",
                     VERSION_DEADLINE);

@@ -2,17 +2,12 @@ package io.spg99.storage.postgres;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,10 +32,6 @@ final class Launchers {
 
     /** A new one is made when the start that used the last one is likely over. */
     private static final long REFILL_DELAY_MILLIS = 1000;
-
-    /** The one thread whose end, that of the JVM, is the end of all servers. */
-    private static final ScheduledExecutorService SPAWNER = Executors.newSingleThreadScheduledExecutor(
-            task -> Thread.ofPlatform().name("postgres-spawner").daemon().unstarted(task));
 
     private static final Map<Kind, Process> WAITING = new ConcurrentHashMap<>();
 
@@ -79,59 +70,34 @@ final class Launchers {
         Kind kind = new Kind(user, parentDeathSignal);
         Process process = WAITING.remove(kind);
         if (process == null || !process.isAlive()) {
-            process = onSpawner(kind);
+            process = ParentDeath.start(launcher(kind));
         }
         // The stream is the caller's, as the process is.
         @SuppressWarnings("resource")
         OutputStream out = process.getOutputStream();
         out.write(input.toString().getBytes(StandardCharsets.UTF_8));
         out.flush();
-        SPAWNER.schedule(() -> refill(kind), REFILL_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+        ParentDeath.SPAWNER.schedule(() -> refill(kind), REFILL_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         return process;
-    }
-
-    private static Process onSpawner(Kind kind) throws IOException {
-        CompletableFuture<Process> spawned = CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        return spawn(kind);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
-                SPAWNER);
-        try {
-            return spawned.get();
-        } catch (InterruptedException e) {
-            spawned.thenAccept(Process::destroy);
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while PostgreSQL was started", e);
-        } catch (ExecutionException e) {
-            throw new IOException("PostgreSQL could not be started: " + e.getCause(), e.getCause());
-        }
     }
 
     private static void refill(Kind kind) {
         Process waiting = WAITING.get(kind);
         if (waiting == null || !waiting.isAlive()) {
             try {
-                WAITING.put(kind, spawn(kind));
+                WAITING.put(kind, launcher(kind).start());
             } catch (IOException e) {
                 LOG.warn("no process could be made ready, the next start will be slower", e);
             }
         }
     }
 
-    private static Process spawn(Kind kind) throws IOException {
+    private static ProcessBuilder launcher(Kind kind) throws IOException {
         List<String> command = new ArrayList<>();
         Programs.find("setsid").ifPresent(program -> command.add(program.toString()));
         List<String> shell = List.of("/bin/sh", "-c", SCRIPT);
         if (kind.parentDeathSignal()) {
-            command.add(Programs.find("setpriv").orElseThrow().toString());
-            // setpriv sets the signal after the credentials, a change of which would clear it.
-            command.addAll(kind.user().credentials());
-            command.addAll(List.of("--pdeathsig", "QUIT", "--"));
-            command.addAll(shell);
+            command.addAll(ParentDeath.command("QUIT", kind.user().credentials(), shell));
         } else {
             command.addAll(kind.user().command(shell));
         }
@@ -140,6 +106,6 @@ final class Launchers {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD);
         builder.environment().clear();
         builder.environment().putAll(PostgresProcess.environment());
-        return builder.start();
+        return builder;
     }
 }

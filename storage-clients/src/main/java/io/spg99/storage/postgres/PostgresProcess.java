@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * One running PostgreSQL server over one data directory.
  *
  * <p>It does not outlive this JVM, however that ends: the kernel sends the postmaster SIGQUIT (immediate shutdown) when
- * the thread that started it is gone, which is why all servers come from the one thread of {@link Launchers}.
+ * the thread that started it is gone, which is why all servers come from the one thread of {@link ParentDeath}.
  * Where {@code setpriv --pdeathsig} is missing, a small shell watches over it instead. It runs in a session of its own, so
  * that Ctrl-C in a terminal reaches us and not the server.
  */
@@ -141,7 +141,7 @@ public final class PostgresProcess {
      * @throws IOException if no process could be started
      */
     public static PostgresProcess start(Launch launch) throws IOException {
-        return start(launch, ParentDeath.SUPPORTED);
+        return start(launch, ParentDeath.isSupported());
     }
 
     static PostgresProcess start(Launch launch, boolean parentDeathSignal) throws IOException {
@@ -512,24 +512,5 @@ public final class PostgresProcess {
                 LOG.debug("watchdog is gone already: pid={}", watchdog.pid(), e);
             }
         });
-    }
-
-    /** Whether {@code setpriv} can set the parent-death signal here; looked up once. */
-    private static final class ParentDeath {
-        static final boolean SUPPORTED = lookUp();
-
-        private static boolean lookUp() {
-            Optional<Path> setpriv = Programs.find("setpriv");
-            if (setpriv.isEmpty()) {
-                return false;
-            }
-            try {
-                return Programs.run(List.of(setpriv.get().toString(), "--help"), environment(), "", HELPER_DEADLINE)
-                        .contains("--pdeathsig");
-            } catch (IOException e) {
-                LOG.debug("setpriv could not be asked for its options", e);
-                return false;
-            }
-        }
     }
 }

@@ -16,7 +16,10 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Short-lived helper programs. */
+/**
+ * Short-lived helper programs. They end with this JVM, where {@code setpriv} is installed: one that went on would write into directories
+ * while the next start removes them.
+ */
 public final class Programs {
 
     private static final List<Path> DIRECTORIES = List.of(
@@ -40,12 +43,34 @@ public final class Programs {
      */
     public static String run(List<String> command, Map<String, String> environment, String input, Duration deadline)
             throws IOException {
+        return runAsGiven(
+                ParentDeath.isSupported() ? ParentDeath.command("KILL", List.of(), command) : command,
+                environment,
+                input,
+                deadline);
+    }
+
+    /** The same as {@code user}. */
+    public static String run(
+            OsUser user, List<String> command, Map<String, String> environment, String input, Duration deadline)
+            throws IOException {
+        return runAsGiven(
+                ParentDeath.isSupported()
+                        ? ParentDeath.command("KILL", user.credentials(), command)
+                        : user.command(command),
+                environment,
+                input,
+                deadline);
+    }
+
+    static String runAsGiven(List<String> command, Map<String, String> environment, String input, Duration deadline)
+            throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .directory(Path.of("/").toFile());
         builder.environment().clear();
         builder.environment().putAll(environment);
-        Process process = builder.start();
+        Process process = ParentDeath.start(builder);
         try {
             FutureTask<byte[]> output =
                     new FutureTask<>(() -> process.getInputStream().readAllBytes());

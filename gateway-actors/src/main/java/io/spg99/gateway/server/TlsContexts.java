@@ -3,16 +3,11 @@ package io.spg99.gateway.server;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.spg99.gateway.login.ServerEndPoint;
 import io.spg99.gateway.wire.Protocol;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 
 /**
  * TLS towards clients and towards backends: 1.3 and 1.2, BoringSSL where its native library loads, else the JDK's.
@@ -48,27 +43,23 @@ final class TlsContexts {
      * @throws IOException if one of them cannot be read or does not hold what it should
      */
     static TlsContexts load(GatewaySettings.TlsFiles files) throws IOException {
-        try (InputStream certificate = Files.newInputStream(files.serverCertificate())) {
-            SslContext server = SslContextBuilder.forServer(
-                            files.serverCertificate().toFile(),
-                            files.serverKey().toFile())
+        KeyFiles shown = new KeyFiles(files.serverCertificate(), files.serverKey());
+        try {
+            SslContext server = shown.forServer()
                     .sslProvider(provider())
                     .protocols(VERSIONS)
                     .applicationProtocolConfig(alpn())
                     .build();
-            SslContext backend = SslContextBuilder.forClient()
-                    .keyManager(
-                            files.clientCertificate().toFile(),
-                            files.clientKey().toFile())
+            SslContext backend = new KeyFiles(files.clientCertificate(), files.clientKey())
+                    .forClient()
                     .trustManager(files.backendCa().toFile())
                     .endpointIdentificationAlgorithm("HTTPS")
                     .sslProvider(provider())
                     .protocols(VERSIONS)
                     .applicationProtocolConfig(alpn())
                     .build();
-            X509Certificate first =
-                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(certificate);
-            return new TlsContexts(server, backend, ServerEndPoint.of(first));
+            return new TlsContexts(
+                    server, backend, ServerEndPoint.of(shown.chain().getFirst()));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
                     "cannot use the Gateway's certificates, certificate=" + files.serverCertificate() + " client="

@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import javax.net.ssl.SSLContext;
@@ -54,6 +55,37 @@ class CertificatesTest {
                         return true;
                     });
             assertThrows(SQLException.class, () -> gateway.connect(trusting(gateway, firstCa)));
+            assertOne(open);
+        } finally {
+            gateway.stop();
+        }
+    }
+
+    /** As other tools write them. */
+    @ParameterizedTest
+    @ValueSource(strings = {"one file", "CRLF", "remarks", "RSA"})
+    void givenFilesOfAnotherForm_thenTheyServe(String form, TestPostgres postgres, @TempDir Path directory)
+            throws Exception {
+        TestCertificates certificates = new TestCertificates(directory, form.equals("RSA") ? "RSA" : "EC");
+        String both =
+                Files.readString(certificates.key("gateway")) + Files.readString(certificates.certificate("gateway"));
+        for (Path file : List.of(certificates.key("gateway"), certificates.certificate("gateway"))) {
+            String pem = Files.readString(file);
+            Files.writeString(
+                    file,
+                    switch (form) {
+                        case "one file" -> both;
+                        case "CRLF" -> pem.replace("\n", "\r\n");
+                        case "remarks" -> "Bag Attributes\n" + pem + "\n# renewed in May\n";
+                        default -> pem;
+                    });
+        }
+        GatewayFixture gateway = new GatewayFixture(
+                postgres,
+                "tls { server-certificate = \"%s\", server-key = \"%s\" }"
+                        .formatted(certificates.certificate("gateway"), certificates.key("gateway")));
+        gateway.databases.awake();
+        try (Connection open = gateway.connect(trusting(gateway, certificates.certificate("ca")))) {
             assertOne(open);
         } finally {
             gateway.stop();

@@ -33,13 +33,20 @@ final class TestCertificates {
     private long serial = 1;
 
     TestCertificates(Path directory) throws Exception {
+        this(directory, "EC");
+    }
+
+    /** @param algorithm of the key that clients are shown */
+    TestCertificates(Path directory, String algorithm) throws Exception {
         this.directory = directory;
         caKey = newKey();
         issue("ca", caName, caKey, List.of(), true);
         issue(
                 "gateway",
                 new X500Name("CN=localhost"),
-                newKey(),
+                algorithm.equals("EC")
+                        ? newKey()
+                        : KeyPairGenerator.getInstance(algorithm).generateKeyPair(),
                 List.of(
                         new GeneralName(GeneralName.dNSName, "localhost"),
                         new GeneralName(GeneralName.iPAddress, "127.0.0.1")),

@@ -1,21 +1,16 @@
 package io.spg99.storage.replication;
 
+import io.spg99.storage.tls.IdentityKeys;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
-import java.security.PrivateKey;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.ArrayList;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -124,18 +119,18 @@ public final class IdentitySocketFactory extends WrappedFactory {
     }
 
     private static SSLContext make(Path certificate, Path key, Path ca) throws IOException, GeneralSecurityException {
-        KeyStore own = KeyStore.getInstance("PKCS12");
+        KeyStore own = KeyStore.getInstance(IdentityKeys.STORE_TYPE);
         own.load(null, null);
         own.setKeyEntry(
                 "own",
-                privateKey(Files.readAllBytes(key)),
+                IdentityKeys.privateKey(key),
                 NO_PASSWORD,
-                certificates(certificate).toArray(Certificate[]::new));
+                IdentityKeys.certificates(certificate).toArray(Certificate[]::new));
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(own, NO_PASSWORD);
-        KeyStore trusted = KeyStore.getInstance("PKCS12");
+        KeyStore trusted = KeyStore.getInstance(IdentityKeys.STORE_TYPE);
         trusted.load(null, null);
-        List<Certificate> authorities = certificates(ca);
+        List<X509Certificate> authorities = IdentityKeys.certificates(ca);
         for (int i = 0; i < authorities.size(); i++) {
             trusted.setCertificateEntry("ca" + i, authorities.get(i));
         }
@@ -145,20 +140,5 @@ public final class IdentitySocketFactory extends WrappedFactory {
         context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
         context.getClientSessionContext().setSessionTimeout(SESSION_SECONDS);
         return context;
-    }
-
-    private static List<Certificate> certificates(Path file) throws IOException, GeneralSecurityException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(in));
-        }
-    }
-
-    private static PrivateKey privateKey(byte[] der) throws GeneralSecurityException {
-        PKCS8EncodedKeySpec encoded = new PKCS8EncodedKeySpec(der);
-        try {
-            return KeyFactory.getInstance("EC").generatePrivate(encoded);
-        } catch (InvalidKeySpecException e) {
-            return KeyFactory.getInstance("RSA").generatePrivate(encoded);
-        }
     }
 }

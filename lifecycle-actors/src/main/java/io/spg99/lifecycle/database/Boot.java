@@ -208,6 +208,9 @@ final class Boot {
     /** From the wish on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
 
+    /** Since when the first client waits for it, as its Gateway says. */
+    private Optional<Instant> wantedSince = Optional.empty();
+
     Boot(World world, DatabaseTimings timings, Clock clock) {
         this.world = world;
         this.timings = timings;
@@ -250,8 +253,17 @@ final class Boot {
         return attempt instanceof Attempt.Starting starting && starting.open();
     }
 
+    void onWanted(Instant since) {
+        wantedSince = Optional.of(wantedSince.filter(since::isAfter).orElse(since));
+    }
+
+    Optional<Instant> wantedSince() {
+        return wantedSince;
+    }
+
     /** Forgets what is under way, and the wish for it. */
     void forget() {
+        wantedSince = Optional.empty();
         become(new Attempt.None());
         wake = Optional.empty();
     }

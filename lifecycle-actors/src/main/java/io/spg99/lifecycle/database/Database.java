@@ -266,8 +266,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boolean leaving;
         /** A writer was wanted at a time when none could be started. */
         boolean wakeLater;
-        /** Since when a client waits for the next writer, as its Gateway says. */
-        Optional<Instant> wantedSince = Optional.empty();
 
         /** A writer was lost: whoever used it may have another. */
         boolean interrupted;
@@ -720,7 +718,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 services.profiles().apply(database.chosenProfile()),
                 writer,
                 failures,
-                life.wantedSince);
+                boot.wantedSince());
         ActorRef<GenerationCommand> ref = context.spawn(
                 services.generation().apply(start, generationEvents), childName("generation-" + generation));
         context.watchWith(ref, new GenerationTerminated(generation));
@@ -1580,7 +1578,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     return Effect().none();
                 }
                 if (!acquire.onlyIfAwake()) {
-                    life.wantedSince = database.lifecycle() == Lifecycle.READY ? Optional.empty() : acquire.since();
+                    if (database.lifecycle() != Lifecycle.READY) {
+                        acquire.since().ifPresent(boot::onWanted);
+                    }
                     life.lastUsed = Optional.of(now());
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(acquire));
@@ -1834,7 +1834,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void ready(Existing database, Optional<ColdStarts.Wake> wake) {
-            life.wantedSince = Optional.empty();
             life.readySince = Optional.of(now());
             handoff.over();
             context.getSelf().tell(Proceed.INSTANCE);

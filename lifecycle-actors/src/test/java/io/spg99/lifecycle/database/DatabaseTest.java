@@ -254,6 +254,24 @@ class DatabaseTest {
     }
 
     @Test
+    void givenAWakeThatWasCancelled_whenStartedLater_thenItHasNotThatClientsPlaceInLine() {
+        world.create();
+        world.database.tell(new Database.FromGateway(
+                new LeaseCommand.Acquire("gw1", false, Optional.of(Samples.AT), world.gateway.getRef())));
+        world.expectPools(PoolsCommand.FromGateway.class);
+        world.say(PoolsEvent.Demand.INSTANCE);
+        world.expectPrepare(2);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        world.expectRelease(2);
+        world.expectState("stopped");
+        world.database.tell(new Database.Start(world.replies.getRef()));
+        world.prepared(world.expectPrepare(3));
+        assertEquals(Optional.empty(), world.started.getLast().wantedSince());
+    }
+
+    @Test
     void givenSuperseded_whenPrepared_thenALargerNumberIsWrittenFirst() {
         world.create();
         world.demand();

@@ -2,6 +2,7 @@ package io.spg99.cluster.cli;
 
 import io.spg99.cluster.input.UserError;
 import java.util.ServiceLoader;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -35,8 +36,7 @@ public final class Main {
             if (failure instanceof UserError) {
                 command.getErr().println("spg99: " + failure.getMessage());
             } else {
-                LoggerFactory.getLogger(Main.class).error("command failed", failure);
-                command.getErr().println("spg99: failed: " + failure.getMessage() + logHint());
+                report(failure.getMessage(), failure);
             }
             return 1;
         });
@@ -48,11 +48,15 @@ public final class Main {
     /** After an Error, such as of a damaged jar, the threads of a platform that is half started would keep the process alive for ever. */
     private static void end(Thread main, Throwable error) {
         try {
-            System.err.println("spg99: failed: " + error + logHint());
-            LoggerFactory.getLogger(Main.class).error("command failed", error);
+            report(error.toString(), error);
         } finally {
             System.exit(1);
         }
+    }
+
+    private static void report(@Nullable String what, Throwable failure) {
+        System.err.println("spg99: failed: " + what + logHint());
+        LoggerFactory.getLogger(Main.class).error("command failed", failure);
     }
 
     private static String logHint() {

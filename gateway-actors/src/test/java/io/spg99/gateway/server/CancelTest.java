@@ -93,7 +93,7 @@ class CancelTest {
             throws Exception {
         try (Client client = new Client()) {
             client.assertGoesOn();
-            gateway.databases.revoke(LeaseEvent.Reason.STOPPED);
+            revoke(LeaseEvent.Reason.STOPPED);
             client.raw.query("SELECT 1 / 0");
             client.awaitNotice();
             cancel(asked, client.key);
@@ -146,7 +146,7 @@ class CancelTest {
             listener.raw.query("LISTEN news").awaitReady();
             Awaitility.await("the listener to be known as one")
                     .until(() -> gateway.metrics.scrape().contains(pinned + "1.0"));
-            gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
+            revoke(LeaseEvent.Reason.WRITER_LOST);
             // It has not asked for anything.
             cancel(Asked.THE_SAME, listener.key);
             listener.raw.query("SELECT 1 / 0");
@@ -183,6 +183,13 @@ class CancelTest {
             client.raw.awaitReady();
             client.assertGoesOn();
         }
+    }
+
+    /** Until the pool has heard of it: a query that came sooner would be run. */
+    private static void revoke(LeaseEvent.Reason reason) {
+        gateway.databases.revoke(reason);
+        Awaitility.await("the server connection to be closed")
+                .until(() -> gateway.metrics.scrape().contains("spg99_pool_total_conns 0.0"));
     }
 
     private static void cancel(Asked asked, int[] key) throws Exception {

@@ -44,9 +44,7 @@ final class TestCertificates {
         issue(
                 "gateway",
                 new X500Name("CN=localhost"),
-                algorithm.equals("EC")
-                        ? newKey()
-                        : KeyPairGenerator.getInstance(algorithm).generateKeyPair(),
+                algorithm.equals("RSA") ? newRsaKey() : newKey(),
                 List.of(
                         new GeneralName(GeneralName.dNSName, "localhost"),
                         new GeneralName(GeneralName.iPAddress, "127.0.0.1")),
@@ -71,6 +69,13 @@ final class TestCertificates {
     private static KeyPair newKey() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+
+    /** A short one: the usual length takes a test's JVM ten seconds. */
+    private static KeyPair newRsaKey() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
         return generator.generateKeyPair();
     }
 

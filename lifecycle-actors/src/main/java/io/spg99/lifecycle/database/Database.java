@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
@@ -19,8 +18,8 @@ import io.spg99.lifecycle.autoscale.Capacity;
 import io.spg99.lifecycle.database.DatabaseState.Absent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
+import io.spg99.lifecycle.database.Life.Child;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
-import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
@@ -28,7 +27,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.Measures;
@@ -69,7 +67,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
-import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.RecoveryCompleted;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
@@ -78,8 +75,6 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
@@ -105,15 +100,6 @@ import org.slf4j.MDC;
 public final class Database extends EventSourcedBehavior<Database.Command, DatabaseEvent, DatabaseState> {
 
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Database");
-
-    /** For what happens on other threads. */
-    private static final Logger LOG = LoggerFactory.getLogger(Database.class);
-
-    /** Who looks at statements at the same time; further ones take the place of those that wait longest. */
-    private static final int MAX_LOOKERS = 100;
-
-    /** Those who wait for a creation at the same time: one API request, and its repetitions. */
-    private static final int MAX_CREATORS = 16;
 
     /** Time for a dead pools or quorum child to be replaced; long enough that one that dies at once makes no busy loop. */
     private static final Duration RESPAWN_AFTER = Duration.ofMillis(500);
@@ -249,86 +235,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         PROJECT
     }
 
-    private record Child(int generation, ActorRef<GenerationCommand> ref) {}
-
-    /** What a deletion removes, in this order. */
-    private enum Removal {
-        SAFEKEEPERS,
-        OBJECTS,
-        CATALOG
-    }
-
-    /** All that is forgotten when the actor stops. Begins anew with each recovery. */
-    private static final class Life {
-        /** What was left from the life before is cleaned up; until then everything else is stashed. */
-        boolean settled;
-        /** Sharding wants this actor gone. */
-        boolean leaving;
-        /** A writer was wanted at a time when none could be started. */
-        boolean wakeLater;
-
-        /** A writer was lost: whoever used it may have another. */
-        boolean interrupted;
-        /** Catalog writes: at most one is under way; {@code projectAgain} if something changed meanwhile. */
-        boolean projecting;
-
-        boolean projectAgain;
-        /** Measures of a running database are to be written when the catalog has answered. */
-        boolean measuresDue;
-
-        /** Why the writer, which was ready, is being killed. */
-        Optional<String> killReason = Optional.empty();
-
-        Optional<Child> child = Optional.empty();
-        final LoadWatch load;
-        /** Clients that wait for a server connection, as last heard. */
-        int queue;
-
-        /** Why the autoscaler did what it did last. */
-        Optional<String> decision = Optional.empty();
-        /** Beside the child, during a handoff. */
-        Optional<Child> candidate = Optional.empty();
-        /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
-        Optional<StopCause> stopLater = Optional.empty();
-
-        Optional<ActorRef<PoolsCommand>> pools = Optional.empty();
-        Optional<ActorRef<QuorumCommand>> quorum = Optional.empty();
-        final List<ActorRef<DatabaseReply>> creators = new ArrayList<>();
-        /** Those that wait for a word of what the writer's sessions do. */
-        final List<Look> lookers = new ArrayList<>();
-        /** Done when the catalog has, or has refused, all that is known of executed statements. */
-        CompletionStage<Done> saved = CompletableFuture.completedStage(Done.getInstance());
-        /** Number of the last question; answers to older ones come too late. */
-        long question;
-        /** Failed tries in a row of what has no end of tries: creation, deletion, reaching the quorum. */
-        int tries;
-        /** Why the last of these tries failed; users see it as {@code last_error}. */
-        Optional<String> delay = Optional.empty();
-        /** Why the writer's commits wait, as the quorum says; shown as {@code last_error} while they do. */
-        Optional<String> waiting = Optional.empty();
-        /** Writers in a row that were lost soon after ready. */
-        int shortLives;
-
-        Removal removal = Removal.SAFEKEEPERS;
-        Optional<Instant> readySince = Optional.empty();
-        /** When a Gateway last asked for the writer or reported connections. */
-        Optional<Instant> lastUsed = Optional.empty();
-        /** As last heard from pools and quorum. */
-        int connections;
-
-        /** What was heard of the timeline in this life; the rest is in the state. */
-        Measures measures = Measures.NONE;
-
-        /** What the quorum has said last of the WAL. */
-        Optional<QuorumEvent.Advanced> advanced = Optional.empty();
-        /** Makes the names of children unique. */
-        int spawned;
-
-        Life(Duration watched) {
-            load = new LoadWatch(watched);
-        }
-    }
-
     private final ActorContext<Command> context;
     private final TimerScheduler<Command> timers;
     private final String id;
@@ -343,8 +249,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final ActorRef<FreezeEvent> freezeEvents;
     private final DatabaseMeter meter;
     private final News news;
+    private Creation creation;
     private Boot boot;
     private Handoff handoff;
+    private Removal removal;
+    private StatementWatch statements;
     private Life life;
 
     public static Behavior<Command> create(
@@ -376,35 +285,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 context -> Behaviors.withTimers(timers -> new Database(context, timers, id, memory, shard, services)));
     }
 
-    /** Where events are written. */
-    private sealed interface Memory {
-
-        PersistenceId key();
-
-        DatabaseState initial();
-
-        /** @param database its id */
-        record Journal(String database) implements Memory {
-            @Override
-            public PersistenceId key() {
-                return PersistenceId.of(KEY.name(), database);
-            }
-
-            @Override
-            public DatabaseState initial() {
-                return new Absent();
-            }
-        }
-
-        /** @param life of the actor: what another has written in this process is not read */
-        record ThisLife(UUID life, DatabaseState initial) implements Memory {
-            @Override
-            public PersistenceId key() {
-                return PersistenceId.ofUniqueId(KEY.name() + "-" + life);
-            }
-        }
-    }
-
     private Database(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
@@ -427,14 +307,22 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.quorumEvents = context.messageAdapter(QuorumEvent.class, FromQuorum::new);
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
         this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
-        this.life = new Life(services.autoscaler().downAfter());
+
         this.news = new News(
                 id,
                 services.catalog(),
                 services.clock(),
                 line -> log(() -> context.getLog().info(line)));
-        this.boot = newBoot();
-        this.handoff = newHandoff();
+        makeParts();
+    }
+
+    private void makeParts() {
+        life = new Life(services.autoscaler().downAfter());
+        creation = new Creation(new OwnErrands(), services, this::created);
+        boot = new Boot(new BootWorld(), timings, services.clock());
+        handoff = new Handoff(new HandoffWorld(), services.handoffTimings(), services.handoffs());
+        removal = new Removal(new OwnErrands(), services);
+        statements = new StatementWatch(id, services.catalog());
     }
 
     private static Command fromPools(PoolsEvent event) {
@@ -482,9 +370,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** After a journal failure this object lives on, while its children and timers do not. */
     private void begin() {
-        life = new Life(services.autoscaler().downAfter());
-        boot = newBoot();
-        handoff = newHandoff();
+        makeParts();
         timers.cancelAll();
         context.getSelf().tell(Recovered.INSTANCE);
     }
@@ -586,57 +472,22 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onFirstCreate(Create create) {
         return persist(new Absent(), "created", new DatabaseCreated(create.spec(), now()))
                 .thenRun((DatabaseState state) -> {
-                    life.creators.add(create.replyTo());
-                    continueCreation((Existing) state);
+                    creation.await(create.replyTo());
+                    creation.goOn((Existing) state);
                 });
     }
 
     private Effect<DatabaseEvent, DatabaseState> onCreateAgain(Existing database, Create create) {
         return switch (database.lifecycle()) {
-            case CREATING ->
-                life.creators.size() < MAX_CREATORS
-                        ? none(() -> life.creators.add(create.replyTo()))
-                        : answer(create.replyTo(), new DatabaseReply.Unavailable("too many wait for this creation"));
+            case CREATING -> none(() -> creation.await(create.replyTo()));
             case DELETING -> answer(create.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
                 answer(create.replyTo(), accepted(database));
         };
     }
 
-    /** Makes what is missing, one step at a time; each ends in {@link #onAnswered}. */
-    private void continueCreation(Existing database) {
-        database.begin()
-                .ifPresentOrElse(
-                        base -> askQuorum(base, QuorumCommand.Create::new, timings.prepareTimeout()),
-                        () -> ask(
-                                () -> services.timelines().make(database.spec().timeline())));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onCreationAnswered(Existing database, Outcome<?> outcome) {
-        return switch (outcome) {
-            case Outcome.Ok<?> ok -> onCreationAnswered(database, ok.value());
-            case Outcome.Failed<?> failed -> none(() -> retry("creation", failed.reason()));
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onCreationAnswered(Existing database, Object answer) {
-        if (answer instanceof Base base) {
-            return persist(database, "base made", BaseMade.of(base, now())).thenRun((DatabaseState state) -> {
-                progressed();
-                continueCreation((Existing) state);
-            });
-        }
-        if (answer instanceof QuorumReply.Created) {
-            return persist(database, "timeline created", new TimelineCreated(now()))
-                    .thenRun((DatabaseState state) -> created((Existing) state));
-        }
-        return none(() -> retry("creation", Outcome.why(new Outcome.Ok<>(answer))));
-    }
-
     private void created(Existing database) {
-        DatabaseReply reply = accepted(database);
-        life.creators.forEach(creator -> creator.tell(reply));
-        life.creators.clear();
+        creation.answer(accepted(database));
         asleep();
     }
 
@@ -651,7 +502,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         life.delay = Optional.of(reason);
         Duration wait = timings.backOff(life.tries);
         log(() -> context.getLog().warn("{} delayed: tries={} again_in={} reason={}", what, life.tries, wait, reason));
-        timers.startSingleTimer(Timer.RETRY, new Elapsed(Timer.RETRY), wait);
+        startTimer(Timer.RETRY, wait);
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
@@ -663,7 +514,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (database.lifecycle()) {
             case STOPPED, ERROR ->
                 go(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
-                    life.pools.ifPresent(pools -> pools.tell(PoolsCommand.Admit.INSTANCE));
+                    life.tellPools(PoolsCommand.Admit.INSTANCE);
                     start.replyTo().tell(accepted((Existing) state));
                 });
             case STOPPING -> {
@@ -698,7 +549,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (life.shortLives > 0) {
             life.wakeLater = true;
             Duration wait = timings.backOff(life.shortLives);
-            return none(() -> timers.startSingleTimer(Timer.RETRY, new Elapsed(Timer.RETRY), wait));
+            return none(() -> startTimer(Timer.RETRY, wait));
         }
         return go(database, boot.start(database, "somebody waits"));
     }
@@ -730,7 +581,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return none(() -> services.catalog().logged(id, logged.lines())); // of whichever generation
         }
         if (event instanceof GenerationEvent.Executed executed) {
-            return none(() -> save(executed.statements())); // the same
+            return none(() -> statements.save(executed.statements())); // the same
         }
         if (is(life.candidate, event.generation())) {
             return onCandidate(database, event);
@@ -750,7 +601,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationEvent.Load load -> onLoad(database, load);
             case GenerationEvent.Figures figures -> none(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> onLogins(database, logins);
-            case GenerationEvent.Running running -> none(() -> answerLookers(running));
+            case GenerationEvent.Running running -> none(() -> statements.onRunning(running));
             case GenerationEvent.Logged logged -> late(logged);
             case GenerationEvent.Executed executed -> late(executed);
             case GenerationEvent.Ended ended -> onEnded(database, ended);
@@ -761,7 +612,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Whoever has changed one waits for the answer, whatever it is. */
     private Effect<DatabaseEvent, DatabaseState> onLogins(Existing database, GenerationEvent.Logins logins) {
         Optional<Child> from = life.child;
-        attempt(() -> services.catalog().logins(database.spec().databaseId(), logins.logins()))
+        Outcome.attempt(() -> services.catalog().logins(database.spec().databaseId(), logins.logins()))
                 .whenComplete((done, failure) ->
                         from.ifPresent(child -> child.ref().tell(GenerationCommand.LoginsKnown.INSTANCE)));
         return Effect().none();
@@ -819,7 +670,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void kill() {
         life.child.ifPresent(child -> {
             child.ref().tell(GenerationCommand.Kill.INSTANCE);
-            timers.startSingleTimer(Timer.KILL_DEADLINE, new Elapsed(Timer.KILL_DEADLINE), timings.killDeadline());
+            startTimer(Timer.KILL_DEADLINE, timings.killDeadline());
         });
     }
 
@@ -836,7 +687,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         "database \"" + database.spec().name() + "\" cannot be started",
                         "Try again in " + timings.errorPause().toSeconds()
                                 + " s. Its last_error in the API says why.")));
-        timers.startSingleTimer(Timer.ERROR_PAUSE, new Elapsed(Timer.ERROR_PAUSE), timings.errorPause());
+        startTimer(Timer.ERROR_PAUSE, timings.errorPause());
         asleep();
     }
 
@@ -885,10 +736,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void startStopDeadline(StopCause cause) {
-        timers.startSingleTimer(
-                Timer.STOP_DEADLINE,
-                new Elapsed(Timer.STOP_DEADLINE),
-                cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline());
+        startTimer(Timer.STOP_DEADLINE, cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline());
     }
 
     private Effect<DatabaseEvent, DatabaseState> onStopDeadline(Existing database) {
@@ -934,8 +782,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     handoff.over();
                     life.interrupted = false;
                     life.stopLater = Optional.empty();
-                    life.pools.ifPresent(pools -> pools.tell(new PoolsCommand.WriterGone(reasonFor(cause))));
-                    life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Stop.INSTANCE));
+                    life.tellPools(new PoolsCommand.WriterGone(reasonFor(cause)));
+                    life.tellChild(GenerationCommand.Stop.INSTANCE);
                     startStopDeadline(cause);
                 });
     }
@@ -979,18 +827,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onEnded(Existing database, GenerationEvent.Ended ended) {
         life.child = Optional.empty();
-        life.lookers.forEach(look -> look.replyTo().tell(StatementsSeen.ASLEEP));
-        life.lookers.clear();
+        statements.onWriterEnded();
         timers.cancel(Timer.STOP_DEADLINE);
         timers.cancel(Timer.KILL_DEADLINE);
-        life.quorum.ifPresent(quorum -> quorum.tell(new QuorumCommand.Release(ended.generation())));
+        life.tellQuorum(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
             case BOOTING -> attemptFailed(database, ended.reason());
             case READY -> onWriterEnded(database, ended);
             case STOPPING ->
                 persist(database, "writer ended", ended(database, true, ended.reason()))
                         .thenRun((DatabaseState state) -> asleep());
-            case DELETING -> none(() -> continueDeletion(database));
+            case DELETING -> none(() -> removal.goOn(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> late(ended);
         };
     }
@@ -1015,8 +862,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return persist(database, "writer lost: " + reason, ended(database, false, reason))
                 .thenRun((DatabaseState state) -> {
                     inspectActivity(activity -> new DemandInspected(database.generation(), activity));
-                    life.pools.ifPresent(
-                            pools -> pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST)));
+                    life.tellPools(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
                     asleep();
                 });
     }
@@ -1051,7 +897,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** A compute that prepared in vain goes; nobody waits for its end, for its number is not used again. */
     private void abandonChild() {
-        life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Kill.INSTANCE));
+        life.tellChild(GenerationCommand.Kill.INSTANCE);
         life.child = Optional.empty();
     }
 
@@ -1079,7 +925,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         } else if (life.wakeLater) {
             context.getSelf().tell(Wake.INSTANCE);
         } else {
-            timers.startSingleTimer(Timer.PASSIVATE, new Elapsed(Timer.PASSIVATE), timings.passivateAfter());
+            startTimer(Timer.PASSIVATE, timings.passivateAfter());
         }
     }
 
@@ -1112,8 +958,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return none(() -> {
             Duration longest = LEAVE_DRAIN.plus(timings.leaveDeadline());
-            life.pools.ifPresent(pools -> pools.tell(new PoolsCommand.Freeze(longest, freezeEvents)));
-            timers.startSingleTimer(Timer.LEAVE_DRAINED, new Elapsed(Timer.LEAVE_DRAINED), LEAVE_DRAIN);
+            life.tellPools(new PoolsCommand.Freeze(longest, freezeEvents));
+            startTimer(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
         });
     }
 
@@ -1125,10 +971,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** The children are stopped with this actor, whatever they are still doing then. */
     private void leaveInTime() {
-        timers.startSingleTimer(
-                Timer.LEAVE_DEADLINE,
-                new Elapsed(Timer.LEAVE_DEADLINE),
-                timings.leaveDeadline().multipliedBy(2));
+        startTimer(Timer.LEAVE_DEADLINE, timings.leaveDeadline().multipliedBy(2));
     }
 
     // ---- deletion -----------------------------------------------------------------------------------------------
@@ -1179,9 +1022,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> {
                     forgetPlans();
                     handoff.over();
-                    DatabaseReply conflict = new DatabaseReply.Conflict("the database is being deleted");
-                    life.creators.forEach(creator -> creator.tell(conflict));
-                    life.creators.clear();
+                    creation.answer(new DatabaseReply.Conflict("the database is being deleted"));
                     life.pools.ifPresent(pools -> {
                         pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
                         pools.tell(refusal());
@@ -1190,7 +1031,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     if (life.child.isPresent()) {
                         kill();
                     } else {
-                        continueDeletion((Existing) state);
+                        removal.goOn((Existing) state);
                     }
                 });
     }
@@ -1209,40 +1050,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 new LeaseEvent.Refused("57P03", "database is being deleted", "Use another database."));
     }
 
-    /** The step that has not succeeded yet; each ends in {@link #onDeletionAnswered}. */
-    private void continueDeletion(Existing database) {
-        switch (life.removal) {
-            case SAFEKEEPERS ->
-                database.begin()
-                        .ifPresentOrElse(
-                                base -> askQuorum(base, QuorumCommand.Delete::new, timings.prepareTimeout()),
-                                () -> nextRemoval(database));
-            case OBJECTS ->
-                ask(() -> services.timelines().delete(database.spec().timeline()));
-            case CATALOG -> ask(() -> services.catalog().remove(id));
-        }
-    }
-
-    private void nextRemoval(Existing database) {
-        progressed();
-        life.removal = life.removal == Removal.SAFEKEEPERS ? Removal.OBJECTS : Removal.CATALOG;
-        continueDeletion(database);
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onDeletionAnswered(Existing database, Outcome<?> outcome) {
-        return switch (outcome) {
-            case Outcome.Ok<?> ok ->
-                ok.value() instanceof QuorumReply.Unavailable unavailable
-                        ? none(() -> retry("deletion", unavailable.reason()))
-                        : onRemoved(database);
-            case Outcome.Failed<?> failed -> none(() -> retry("deletion", failed.reason()));
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onRemoved(Existing database) {
-        return life.removal == Removal.CATALOG ? deleted(database) : none(() -> nextRemoval(database));
-    }
-
     private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
         return persist(database, "nothing is left of it", new DatabaseDeleted(now()))
                 .thenRun(this::passivate);
@@ -1252,7 +1059,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> settled() {
         life.settled = true;
-        timers.startSingleTimer(Timer.PASSIVATE, new Elapsed(Timer.PASSIVATE), timings.passivateAfter());
+        startTimer(Timer.PASSIVATE, timings.passivateAfter());
         return Effect().unstashAll();
     }
 
@@ -1261,11 +1068,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         project(database);
         return switch (database.lifecycle()) {
             case CREATING -> {
-                continueCreation(database);
+                creation.goOn(database);
                 yield Effect().unstashAll();
             }
             case DELETING -> {
-                continueDeletion(database);
+                removal.goOn(database);
                 yield Effect().unstashAll();
             }
             case BOOTING, READY, STOPPING ->
@@ -1292,7 +1099,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         if (unknown(inspected.activity())
                 || inspected.activity().filter(Database::inUse).isPresent()) {
-            timers.startSingleTimer(Timer.PASSIVATE, new Elapsed(Timer.PASSIVATE), timings.passivateAfter());
+            startTimer(Timer.PASSIVATE, timings.passivateAfter());
         } else {
             passivate();
         }
@@ -1320,7 +1127,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? stopWriter(database, StopCause.MOVING)
                         : late(timer);
             case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : late(timer);
-            case ERROR_PAUSE -> none(() -> life.pools.ifPresent(pools -> pools.tell(PoolsCommand.Admit.INSTANCE)));
+            case ERROR_PAUSE -> none(() -> life.tellPools(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> none(() -> inspectActivity(PassivationInspected::new));
             case RESPAWN_POOLS ->
                 database.lifecycle() == Lifecycle.READY
@@ -1334,8 +1141,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onRetry(Existing database) {
         return switch (database.lifecycle()) {
-            case CREATING -> none(() -> continueCreation(database));
-            case DELETING -> none(() -> continueDeletion(database));
+            case CREATING -> none(() -> creation.goOn(database));
+            case DELETING -> none(() -> removal.goOn(database));
             case STOPPED ->
                 life.wakeLater && !life.leaving
                         ? go(database, boot.start(database, "the writer before was short-lived"))
@@ -1352,7 +1159,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (life.pools.filter(dead.dead()::equals).isPresent()) {
             log(() -> context.getLog().error("pools died: spawned again in {}", RESPAWN_AFTER));
             life.pools = Optional.empty();
-            timers.startSingleTimer(Timer.RESPAWN_POOLS, new Elapsed(Timer.RESPAWN_POOLS), RESPAWN_AFTER);
+            startTimer(Timer.RESPAWN_POOLS, RESPAWN_AFTER);
         }
         return Effect().none();
     }
@@ -1363,7 +1170,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             life.quorum = Optional.empty();
             boot.onQuorumLost();
             life.waiting = Optional.empty();
-            timers.startSingleTimer(Timer.RESPAWN_QUORUM, new Elapsed(Timer.RESPAWN_QUORUM), RESPAWN_AFTER);
+            startTimer(Timer.RESPAWN_QUORUM, RESPAWN_AFTER);
             if (boot.needsQuorum()) {
                 return none(() -> boot.kill("its quorum was lost while it prepared"));
             }
@@ -1382,7 +1189,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return none(() -> killWriter("its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
     }
 
-    /** Its commits would wait for ever. The next generation has everything that it acknowledged. */
     private Effect<DatabaseEvent, DatabaseState> onQuorum(Existing database, QuorumEvent event) {
         return switch (event) {
             case QuorumEvent.Chosen chosen -> go(database, boot.onChosen(chosen));
@@ -1452,8 +1258,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return late(reply);
         }
         life.measures = life.measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
-        life.quorum.ifPresent(quorum -> quorum.tell(new QuorumCommand.Horizon(snapshot.horizon())));
-        life.child.ifPresent(child -> child.ref().tell(new GenerationCommand.SnapshotPublished(snapshot.end())));
+        life.tellQuorum(new QuorumCommand.Horizon(snapshot.horizon()));
+        life.tellChild(new GenerationCommand.SnapshotPublished(snapshot.end()));
         return measured(database);
     }
 
@@ -1467,6 +1273,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return none(() -> project(database));
     }
 
+    /** Its commits would wait for ever. The next generation has everything that it acknowledged. */
     private Effect<DatabaseEvent, DatabaseState> onUnfollowable(
             Existing database, QuorumEvent.Unfollowable unfollowable) {
         if (boot.loseAhead(unfollowable.generation())) {
@@ -1494,7 +1301,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** What the dead quorum was doing is asked of a new one. */
     private void askQuorumAgain(Existing database) {
         switch (database.lifecycle()) {
-            case CREATING -> continueCreation(database);
+            case CREATING -> creation.goOn(database);
             case BOOTING -> boot.onFollowNow(database);
             case READY -> {
                 if (!handoff.asks()) {
@@ -1503,7 +1310,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             }
             case DELETING -> {
                 if (life.child.isEmpty()) {
-                    continueDeletion(database);
+                    removal.goOn(database);
                 }
             }
             case ABSENT, STOPPED, STOPPING, ERROR, DELETED -> {}
@@ -1564,7 +1371,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onLease(Existing database, LeaseCommand command) {
         if (meter.lease(command, now())) {
-            life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Attend.INSTANCE));
+            life.tellChild(GenerationCommand.Attend.INSTANCE);
         }
         switch (command) {
             case LeaseCommand.Acquire acquire -> {
@@ -1591,12 +1398,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(renew));
             }
-            case LeaseCommand.Unanswered unanswered ->
-                life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Look.INSTANCE));
-            case LeaseCommand.Draining draining ->
-                life.pools.ifPresent(pools -> pools.tell(new PoolsCommand.FromGateway(draining)));
-            case LeaseCommand.Release release ->
-                life.pools.ifPresent(pools -> pools.tell(new PoolsCommand.FromGateway(release)));
+            case LeaseCommand.Unanswered unanswered -> life.tellChild(GenerationCommand.Look.INSTANCE);
+            case LeaseCommand.Draining draining -> life.tellPools(new PoolsCommand.FromGateway(draining));
+            case LeaseCommand.Release release -> life.tellPools(new PoolsCommand.FromGateway(release));
         }
         return Effect().none();
     }
@@ -1627,8 +1431,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return persist(database, "tunables changed", events.toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> {
                     context.getSelf().tell(Proceed.INSTANCE);
-                    life.pools.ifPresent(pools -> pools.tell(
-                            new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout())));
+                    life.tellPools(
+                            new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
                     change.replyTo().tell(accepted((Existing) state));
                 });
     }
@@ -1678,7 +1482,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.measures.or(database.measures()).storedBytes(),
                 now());
         if (ask) {
-            life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Measure.INSTANCE));
+            life.tellChild(GenerationCommand.Measure.INSTANCE);
         }
     }
 
@@ -1706,7 +1510,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return switch (step) {
             case Step.Lost lost -> {
-                life.child.ifPresent(child -> child.ref().tell(GenerationCommand.Kill.INSTANCE));
+                life.tellChild(GenerationCommand.Kill.INSTANCE);
                 life.child = Optional.empty();
                 yield lost(database, "handoff: " + lost.reason());
             }
@@ -1723,8 +1527,26 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> step.then().accept((Existing) state));
     }
 
-    private Boot newBoot() {
-        return new Boot(new BootWorld(), timings, services.clock());
+    private final class OwnErrands implements Errands {
+        @Override
+        public <T> void ask(Supplier<CompletionStage<T>> port) {
+            Database.this.ask(port);
+        }
+
+        @Override
+        public void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command) {
+            Database.this.askQuorum(base, command, timings.prepareTimeout());
+        }
+
+        @Override
+        public void progressed() {
+            Database.this.progressed();
+        }
+
+        @Override
+        public void retry(String what, String reason) {
+            Database.this.retry(what, reason);
+        }
     }
 
     private final class BootWorld implements Boot.World {
@@ -1748,7 +1570,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void tellCompute(GenerationCommand command) {
-            life.child.ifPresent(child -> child.ref().tell(command));
+            life.tellChild(command);
         }
 
         @Override
@@ -1783,7 +1605,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void followSoon(Duration after) {
-            timers.startSingleTimer(Timer.FOLLOW, new Elapsed(Timer.FOLLOW), after);
+            startTimer(Timer.FOLLOW, after);
         }
 
         @Override
@@ -1804,12 +1626,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void tellPools(PoolsCommand command) {
-            life.pools.ifPresent(pools -> pools.tell(command));
+            life.tellPools(command);
         }
 
         @Override
         public void startDeadline() {
-            timers.startSingleTimer(Timer.BOOT_DEADLINE, new Elapsed(Timer.BOOT_DEADLINE), timings.bootDeadline());
+            startTimer(Timer.BOOT_DEADLINE, timings.bootDeadline());
         }
 
         @Override
@@ -1829,7 +1651,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void backOff(int failures) {
-            timers.startSingleTimer(Timer.RETRY, new Elapsed(Timer.RETRY), timings.backOff(failures));
+            startTimer(Timer.RETRY, timings.backOff(failures));
         }
 
         @Override
@@ -1864,10 +1686,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 timings.prepareTimeout());
     }
 
-    private Handoff newHandoff() {
-        return new Handoff(new HandoffWorld(), services.handoffTimings(), services.handoffs());
-    }
-
     private final class HandoffWorld implements Handoff.World {
 
         @Override
@@ -1878,23 +1696,23 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void dropCandidate() {
-            life.candidate.ifPresent(child -> child.ref().tell(GenerationCommand.Kill.INSTANCE));
+            life.tellCandidate(GenerationCommand.Kill.INSTANCE);
             life.candidate = Optional.empty();
         }
 
         @Override
         public void tellCandidate(GenerationCommand command) {
-            life.candidate.ifPresent(child -> child.ref().tell(command));
+            life.tellCandidate(command);
         }
 
         @Override
         public void tellWriter(GenerationCommand command) {
-            life.child.ifPresent(child -> child.ref().tell(command));
+            life.tellChild(command);
         }
 
         @Override
         public void tellPools(PoolsCommand command) {
-            life.pools.ifPresent(pools -> pools.tell(command));
+            life.tellPools(command);
         }
 
         @Override
@@ -2001,38 +1819,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (writer.isEmpty()) {
             return none(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
         }
-        if (life.lookers.size() == MAX_LOOKERS) {
-            life.lookers.removeFirst(); // it has waited longest, and gives up first
-        }
-        life.lookers.add(look);
+        statements.await(look);
         writer.get()
                 .ref()
                 .tell(new GenerationCommand.LookAtStatements(
                         look.cancel().stream().toList()));
         return Effect().none();
-    }
-
-    private void save(List<StatementFigures> statements) {
-        CompletionStage<Done> written = attempt(() -> services.catalog().executed(id, statements))
-                .exceptionally(failure -> {
-                    LOG.info("database={} what statements took is lost: {}", id, failure.toString());
-                    return Done.getInstance();
-                });
-        life.saved = life.saved.thenCombine(written, (before, now) -> now);
-    }
-
-    /** When the catalog has what was told before: whoever looks reads it there next. */
-    private void answerLookers(GenerationEvent.Running running) {
-        List<Look> answered = life.lookers.stream()
-                .filter(look ->
-                        look.cancel().map(running.cancelled()::containsKey).orElse(true))
-                .toList();
-        life.lookers.removeAll(answered);
-        life.saved.whenComplete((done, failure) -> answered.forEach(look -> look.replyTo()
-                .tell(new StatementsSeen(
-                        true,
-                        running.statements(),
-                        look.cancel().filter(id -> running.cancelled().get(id)).isPresent()))));
     }
 
     private DatabaseReply accepted(Existing database) {
@@ -2064,7 +1856,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         life.projecting = true;
         life.projectAgain = false;
         CompletionStage<Done> written =
-                attempt(() -> services.catalog().project(view(database), lastSequenceNumber(context)));
+                Outcome.attempt(() -> services.catalog().project(view(database), lastSequenceNumber(context)));
         context.pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
     }
 
@@ -2083,7 +1875,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Outcome.Failed<Done> failed -> {
                 log(() -> context.getLog()
                         .warn("catalog not written: again_in={} reason={}", PROJECT_AGAIN, failed.reason()));
-                timers.startSingleTimer(Timer.PROJECT, new Elapsed(Timer.PROJECT), PROJECT_AGAIN);
+                startTimer(Timer.PROJECT, PROJECT_AGAIN);
             }
         }
         return Effect().none();
@@ -2096,9 +1888,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return late(answered);
         }
         return switch (database.lifecycle()) {
-            case CREATING -> onCreationAnswered(database, answered.outcome());
+            case CREATING -> go(database, creation.onAnswered(answered.outcome()));
             case BOOTING -> go(database, boot.onQuorum(database, answered.outcome()));
-            case DELETING -> onDeletionAnswered(database, answered.outcome());
+            case DELETING ->
+                removal.onAnswered(database, answered.outcome())
+                        ? deleted(database)
+                        : Effect().none();
             case READY ->
                 handoff.asks()
                         ? take(database, handoff.onQuorum(database, answered.outcome()))
@@ -2111,15 +1906,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Asks a port; the answer to any older question is not waited for any longer. */
     private <T> void ask(Supplier<CompletionStage<T>> port) {
         long question = ++life.question;
-        context.pipeToSelf(attempt(port), (value, failure) -> new Answered<>(question, Outcome.of(value, failure)));
-    }
-
-    private static <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> port) {
-        try {
-            return port.get();
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedStage(e);
-        }
+        context.pipeToSelf(
+                Outcome.attempt(port), (value, failure) -> new Answered<>(question, Outcome.of(value, failure)));
     }
 
     private void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command, Duration timeout) {
@@ -2164,6 +1952,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> none(Runnable action) {
         action.run();
         return Effect().none();
+    }
+
+    private void startTimer(Timer timer, Duration after) {
+        timers.startSingleTimer(timer, new Elapsed(timer), after);
     }
 
     /** A message that no longer matters. */

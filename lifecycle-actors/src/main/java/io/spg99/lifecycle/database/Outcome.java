@@ -1,7 +1,10 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.storage.quorum.QuorumReply;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What became of a question: its answer, or why there is none. */
@@ -20,6 +23,15 @@ sealed interface Outcome<T> {
                         : "unexpected answer: " + ok.value();
             case Outcome.Failed<?> failed -> failed.reason();
         };
+    }
+
+    /** A port that throws has failed like one that says so. */
+    static <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> port) {
+        try {
+            return port.get();
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedStage(e);
+        }
     }
 
     /** From the two arguments of a completion, one of which is null. */

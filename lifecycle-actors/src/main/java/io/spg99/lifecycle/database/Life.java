@@ -1,0 +1,97 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** All that is forgotten when a Database actor stops. Begins anew with each recovery. */
+final class Life {
+
+    record Child(int generation, ActorRef<GenerationCommand> ref) {}
+
+    /** What was left from the life before is cleaned up; until then everything else is stashed. */
+    boolean settled;
+    /** Sharding wants this actor gone. */
+    boolean leaving;
+    /** A writer was wanted at a time when none could be started. */
+    boolean wakeLater;
+
+    /** A writer was lost: whoever used it may have another. */
+    boolean interrupted;
+    /** Catalog writes: at most one is under way; {@code projectAgain} if something changed meanwhile. */
+    boolean projecting;
+
+    boolean projectAgain;
+    /** Measures of a running database are to be written when the catalog has answered. */
+    boolean measuresDue;
+
+    /** Why the writer, which was ready, is being killed. */
+    Optional<String> killReason = Optional.empty();
+
+    Optional<Child> child = Optional.empty();
+    final LoadWatch load;
+    /** Clients that wait for a server connection, as last heard. */
+    int queue;
+
+    /** Why the autoscaler did what it did last. */
+    Optional<String> decision = Optional.empty();
+    /** Beside the child, during a handoff. */
+    Optional<Child> candidate = Optional.empty();
+    /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
+    Optional<StopCause> stopLater = Optional.empty();
+
+    Optional<ActorRef<PoolsCommand>> pools = Optional.empty();
+    Optional<ActorRef<QuorumCommand>> quorum = Optional.empty();
+    /** Number of the last question; answers to older ones come too late. */
+    long question;
+    /** Failed tries in a row of what has no end of tries: creation, deletion, reaching the quorum. */
+    int tries;
+    /** Why the last of these tries failed; users see it as {@code last_error}. */
+    Optional<String> delay = Optional.empty();
+    /** Why the writer's commits wait, as the quorum says; shown as {@code last_error} while they do. */
+    Optional<String> waiting = Optional.empty();
+    /** Writers in a row that were lost soon after ready. */
+    int shortLives;
+
+    Optional<Instant> readySince = Optional.empty();
+    /** When a Gateway last asked for the writer or reported connections. */
+    Optional<Instant> lastUsed = Optional.empty();
+    /** As last heard from pools and quorum. */
+    int connections;
+
+    /** What was heard of the timeline in this life; the rest is in the state. */
+    Measures measures = Measures.NONE;
+
+    /** What the quorum has said last of the WAL. */
+    Optional<QuorumEvent.Advanced> advanced = Optional.empty();
+    /** Makes the names of children unique. */
+    int spawned;
+
+    Life(Duration watched) {
+        load = new LoadWatch(watched);
+    }
+
+    /** If there is one, as for the others. */
+    void tellChild(GenerationCommand command) {
+        child.ifPresent(one -> one.ref().tell(command));
+    }
+
+    void tellCandidate(GenerationCommand command) {
+        candidate.ifPresent(one -> one.ref().tell(command));
+    }
+
+    void tellPools(PoolsCommand command) {
+        pools.ifPresent(there -> there.tell(command));
+    }
+
+    void tellQuorum(QuorumCommand command) {
+        quorum.ifPresent(there -> there.tell(command));
+    }
+}

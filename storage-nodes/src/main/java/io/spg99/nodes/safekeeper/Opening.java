@@ -40,6 +40,9 @@ final class Opening extends AbstractBehavior<Opening.Message> {
     /** So many, then a rest for as long as they took: others want the processors, too. */
     private static final int AT_A_STRETCH = 100;
 
+    /** After the first stretch: the rest of the node starts meanwhile, and needs all processors. */
+    private static final Duration FIRST_REST = Duration.ofSeconds(3);
+
     private final ActorRef<SafekeeperCommand> safekeeper;
     private final ActorRef<StoreMessage> seat;
     private final TimerScheduler<Message> timers;
@@ -93,7 +96,8 @@ final class Opening extends AbstractBehavior<Opening.Message> {
     }
 
     private Behavior<Message> rest() {
-        timers.startSingleTimer(Tick.RESTED, Duration.ofNanos(System.nanoTime() - began));
+        Duration worked = Duration.ofNanos(System.nanoTime() - began);
+        timers.startSingleTimer(Tick.RESTED, seen == AT_A_STRETCH ? FIRST_REST : worked);
         return this;
     }
 

@@ -90,6 +90,21 @@ class OpeningTest {
     }
 
     @Test
+    void givenHundreds_thenAllButTheFirstWaitUntilTheNodeHasStarted() {
+        List<TimelineId> known = timelines(101);
+        TimelineId last = known.getLast();
+        kit.spawn(Opening.create(known, timeline -> !timeline.equals(last), safekeeper.getRef(), seat.getRef()));
+
+        // Its rest has begun by then.
+        safekeeper.expectNoMessage(Duration.ofMillis(200));
+        time.timePasses(Duration.ofSeconds(2));
+        safekeeper.expectNoMessage(Duration.ofMillis(100));
+
+        answer(safekeeper.awaitAssert(() -> expectLater(last)));
+        seat.expectMessage(StoreSeat.OPEN);
+    }
+
+    @Test
     void givenSomeAtRest_thenOnlyTheOthersAreOpened() {
         List<TimelineId> known = timelines(50);
         kit.spawn(

@@ -208,7 +208,7 @@ final class Boot {
     /** From the wish on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
 
-    /** Since when the first client waits for it, as its Gateway says. */
+    /** Since when a client waits for it, as its Gateway says. */
     private Optional<Instant> wantedSince = Optional.empty();
 
     Boot(World world, DatabaseTimings timings, Clock clock) {
@@ -254,7 +254,7 @@ final class Boot {
     }
 
     void onWanted(Instant since) {
-        wantedSince = Optional.of(wantedSince.filter(since::isAfter).orElse(since));
+        wantedSince = Optional.of(since);
     }
 
     Optional<Instant> wantedSince() {

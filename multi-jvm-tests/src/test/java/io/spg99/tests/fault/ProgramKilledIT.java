@@ -54,6 +54,9 @@ class ProgramKilledIT {
     /** Of an image, or of WAL segments on one Safekeeper. */
     private static final int MOST_SPARES = 16;
 
+    /** The name of a copy of an image, or of a Safekeeper's segment to come. */
+    private static final String SPARE = "spare-.*|[0-9]+-.*";
+
     private static final Duration ORPHAN_LIMIT = Duration.ofSeconds(5);
     private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
 
@@ -111,8 +114,8 @@ class ProgramKilledIT {
         user = tenant.path("pg_user").asText();
         password = tenant.path("pg_password").asText();
         Set<String> clean = files();
-        // Spare segments that are being made at this moment.
-        clean.removeIf(name -> name.matches("[0-9-]+[.]tmp"));
+        // While one is being made all beside it are listed, and any of them may be used later.
+        clean.removeIf(name -> name.matches(SPARE));
         long[] back = new long[Rounds.of(3, 50)];
         for (int round = 0; round < back.length; round++) {
             String context = "seed=" + SEED + " round=" + round;
@@ -376,7 +379,7 @@ class ProgramKilledIT {
         Path place = path.endsWith("files") ? path.resolveSibling(".").normalize() : path;
         try (Stream<Path> content = Files.list(place)) {
             List<String> spares = content.map(spare -> spare.getFileName().toString())
-                    .filter(name -> name.matches("spare-.*|[0-9]+-.*"))
+                    .filter(name -> name.matches(SPARE))
                     .sorted()
                     .toList();
             boolean unfinished = spares.stream().anyMatch(name -> name.endsWith(".tmp"));

@@ -1,7 +1,10 @@
 package io.spg99.cluster.downing;
 
+import com.typesafe.config.Config;
+import java.time.Duration;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Reachability;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.sbr.DowningStrategy;
 import org.apache.pekko.cluster.sbr.SplitBrainResolverBase;
@@ -13,27 +16,33 @@ final class Resolver extends SplitBrainResolverBase {
 
     private static final FiniteDuration TICK = FiniteDuration.apply(100, "millis");
 
-    /** Longer than it takes until a member that is cut off counts as unreachable. */
-    private static final FiniteDuration HEARING_LIMIT = FiniteDuration.apply(10, "seconds");
-
     private final Cluster cluster = Cluster.get(context().system());
     private final FewestDowned strategy;
+    private final Hearing hearing;
 
     Resolver(FiniteDuration stableAfter, FewestDowned strategy) {
         super(stableAfter, strategy);
         this.strategy = strategy;
+        Config detector = cluster.settings().FailureDetectorConfig();
+        Duration noticing = detector.getDuration("heartbeat-interval")
+                .plus(detector.getDuration("acceptable-heartbeat-pause"))
+                .plusNanos(stableAfter.toNanos());
+        this.hearing = new Hearing(strategy, noticing, System::nanoTime);
     }
 
-    /**
-     * Not before those who are to stay have heard of what is to be decided about. Who is cut off does not miss everybody at the same moment: it would count those
-     * that it misses last as its own side. Nor on the word of one alone, who may hear the others again as soon as it has the time.
-     */
+    /** Pekko asks this before each decision. */
     @Override
     public boolean isResponsible() {
         return super.isResponsible()
                 && (strategy.unreachable().isEmpty()
-                        || (strategy.haveVotersHeard() && !strategy.isOneAloneInDoubt())
-                        || stableDeadline().$plus(HEARING_LIMIT).isOverdue());
+                        || hearing.isOver(
+                                Duration.ofNanos(-stableDeadline().timeLeft().toNanos())));
+    }
+
+    @Override
+    public void reachabilityChanged(Reachability reachability) {
+        super.reachabilityChanged(reachability);
+        hearing.listen();
     }
 
     /** Asked by the constructor of what this extends. */

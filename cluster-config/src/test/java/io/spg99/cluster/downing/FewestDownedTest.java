@@ -1,5 +1,12 @@
 package io.spg99.cluster.downing;
 
+import static io.spg99.cluster.downing.EightNodes.ALL;
+import static io.spg99.cluster.downing.EightNodes.address;
+import static io.spg99.cluster.downing.EightNodes.cut;
+import static io.spg99.cluster.downing.EightNodes.down;
+import static io.spg99.cluster.downing.EightNodes.member;
+import static io.spg99.cluster.downing.EightNodes.parted;
+import static io.spg99.cluster.downing.EightNodes.strategy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,86 +14,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.Reachability;
-import org.apache.pekko.cluster.UniqueAddress;
-import org.apache.pekko.util.Version;
 import org.junit.jupiter.api.Test;
-import scala.Option;
-import scala.jdk.javaapi.CollectionConverters;
 
-/** Control nodes 1 to 3, and five others. */
 class FewestDownedTest {
-
-    private static final List<Integer> ALL = IntStream.rangeClosed(1, 8).boxed().toList();
-
-    private static UniqueAddress address(int node) {
-        return new UniqueAddress(new Address("pekko", "spg99", "10.0.0." + node, 7000), (long) node);
-    }
-
-    private static Member member(int node, MemberStatus status) {
-        String role = node <= 3 ? "control" : "safekeeper";
-        return new Member(
-                address(node),
-                node,
-                status,
-                CollectionConverters.asScala(Set.of(role, "dc-default")).toSet(),
-                Version.Zero());
-    }
-
-    /** Each pair of nodes that do not reach each other; the dead observe nobody. */
-    private static Reachability cut(Collection<Integer> dead, int[]... pairs) {
-        Reachability reachability = Reachability.empty();
-        for (int[] pair : pairs) {
-            if (!dead.contains(pair[0])) {
-                reachability = reachability.unreachable(address(pair[0]), address(pair[1]));
-            }
-            if (!dead.contains(pair[1])) {
-                reachability = reachability.unreachable(address(pair[1]), address(pair[0]));
-            }
-        }
-        return reachability;
-    }
-
-    /** What one of the nodes decides. */
-    private static Set<Integer> down(int self, Reachability reachability, Collection<Integer> heard) {
-        return down(strategy(self, reachability, heard));
-    }
-
-    private static Set<Integer> down(FewestDowned strategy) {
-        return CollectionConverters.asJava(strategy.nodesToDown(strategy.decide())).stream()
-                .map(node -> (int) node.longUid())
-                .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    private static FewestDowned strategy(int self, Reachability reachability, Collection<Integer> heard) {
-        List<Member> members =
-                ALL.stream().map(node -> member(node, MemberStatus.up())).toList();
-        return strategy(self, members, reachability, heard);
-    }
-
-    private static FewestDowned strategy(
-            int self, List<Member> members, Reachability reachability, Collection<Integer> heard) {
-        FewestDowned strategy = new FewestDowned("default", address(self), Option.apply("control"));
-        for (Member member : members) {
-            boolean missed = reachability.allUnreachableOrTerminated().contains(member.uniqueAddress());
-            if (missed && !member.uniqueAddress().equals(address(self))) {
-                strategy.addUnreachable(member);
-            } else {
-                strategy.addReachable(member);
-            }
-        }
-        strategy.setReachability(reachability);
-        strategy.setSeenBy(CollectionConverters.asScala(
-                        heard.stream().map(node -> address(node).address()).collect(Collectors.toSet()))
-                .toSet());
-        return strategy;
-    }
 
     private static void assertAllSay(Set<Integer> down, Reachability reachability, Collection<Integer> heard) {
         for (int self : heard) {
@@ -121,17 +54,6 @@ class FewestDownedTest {
         List<Integer> most = List.of(2, 3, 4, 5, 6, 7, 8);
         assertAllSay(Set.of(1), parted(most, List.of(1)), most);
         assertAllSay(Set.of(1), parted(List.of(1), most), List.of(1));
-    }
-
-    /** Nodes that all others miss, or that miss all others. */
-    private static Reachability parted(Collection<Integer> observers, Collection<Integer> missed) {
-        Reachability reachability = Reachability.empty();
-        for (int observer : observers) {
-            for (int subject : missed) {
-                reachability = reachability.unreachable(address(observer), address(subject));
-            }
-        }
-        return reachability;
     }
 
     /** By all others, and by itself, when it is parted from them. */

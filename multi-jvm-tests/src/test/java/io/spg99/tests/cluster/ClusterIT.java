@@ -74,7 +74,7 @@ class ClusterIT {
         JsonNode made = cluster.api(2)
                 .post("/v2/tenants/bank/dbs", "{\"name\": \"" + database + "\"}")
                 .body();
-        assertEquals(database, made.path("name").asText());
+        assertEquals(database, made.path("name").asText(), made::toString);
         Ledger ledger = new Ledger(
                         cluster.jdbcUrl(database, gateway),
                         tenant.path("pg_user").asText(),

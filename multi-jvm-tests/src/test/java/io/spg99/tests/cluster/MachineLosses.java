@@ -1,5 +1,7 @@
 package io.spg99.tests.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.tests.fault.Rounds;
@@ -10,11 +12,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -203,33 +203,47 @@ final class MachineLosses {
             }
         }
         int majority = alone % MachineCluster.CONTROLS + 1;
-        Awaitility.await("one side goes on without the other")
-                .atMost(Duration.ofMinutes(1))
-                .pollInterval(Duration.ofMillis(200))
-                .ignoreExceptions()
-                .until(() -> goesOnWithout(alone, majority));
-        Duration pause = Duration.between(begin, Instant.now());
-        for (Ledger ledger : ledgers) {
-            ledger.awaitProgress(5);
-        }
-        for (int other = 1; other <= last; other++) {
-            if (other != alone) {
-                cluster.machines().unite(alone, other);
+        Duration pause;
+        try {
+            Awaitility.await("one side goes on without the other: " + parting)
+                    .atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(200))
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertEquals(allUpBut(alone), states(majority)));
+            pause = Duration.between(begin, Instant.now());
+            for (Ledger ledger : ledgers) {
+                ledger.awaitProgress(5);
+            }
+        } finally {
+            // Other tests have the same cluster.
+            for (int other = 1; other <= last; other++) {
+                if (other != alone) {
+                    cluster.machines().unite(alone, other);
+                }
             }
         }
         cluster.awaitAllReady();
         System.out.println(parting + ": " + pause + " until the others went on");
     }
 
-    private boolean goesOnWithout(int alone, int majority) {
+    private static Map<String, String> allUpBut(int alone) {
+        Map<String, String> states = new TreeMap<>();
+        for (int machine = 1; machine <= MachineCluster.ALL; machine++) {
+            if (machine != alone) {
+                states.put("m" + machine, "up");
+            }
+        }
+        return states;
+    }
+
+    /** Of all members, as a control node sees them. */
+    private Map<String, String> states(int asked) {
         // Whoever has given up its membership is started again.
         cluster.nodes().forEach(ClusterNodeProcess::isReady);
-        Set<String> names = new HashSet<>();
-        boolean allUp = true;
-        for (JsonNode node : cluster.api(majority).get("/v2/nodes").body().path("items")) {
-            names.add(node.path("name").asText());
-            allUp &= node.path("state").asText().equals("up");
+        Map<String, String> states = new TreeMap<>();
+        for (JsonNode node : cluster.api(asked).get("/v2/nodes").body().path("items")) {
+            states.merge(node.path("name").asText(), node.path("state").asText(), (one, other) -> one + ", " + other);
         }
-        return allUp && names.size() == MachineCluster.ALL - 1 && !names.contains("m" + alone);
+        return states;
     }
 }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * acquiring                 -- Granted ---------------> leased (every waiting holder is granted)
  * acquiring                 -- Refused ---------------> no lease (every waiting holder is refused)
  * leased                    -- Checkout --------------> leased (granted at once)
- * leased                    -- Revoked ---------------> no lease, or acquiring if somebody waits
+ * leased                    -- Revoked ---------------> no lease, or acquiring if somebody waits; all are told who had it
  * leased                    -- ConnectFailed ---------> leased and acquiring: the database confirms the lease or revokes it
  * leased                    -- Frozen ----------------> leased; every holder is told, and what it says is passed on
  * any                       -- last Return -----------> Release, no lease
@@ -93,19 +93,16 @@ final class GatewayDatabase {
      * @param queue       clients that have waited for long
      * @param idle        connections that do not keep the database awake
      * @param onlyIfAwake not worth waking it
-     * @param generation  the lease it was granted last; zero while it waits for one
+     * @param generation  the lease it was granted last, to whose writer it may have connections even while it waits; zero before the first
+     * @param waits       for a lease, or for word that the last one holds
      */
-    private record Holder(int connections, int queue, int idle, boolean onlyIfAwake, int generation) {
-        Holder(int connections, boolean onlyIfAwake) {
-            this(connections, 0, 0, onlyIfAwake, 0);
+    private record Holder(int connections, int queue, int idle, boolean onlyIfAwake, int generation, boolean waits) {
+        static Holder waiting(int connections, boolean onlyIfAwake, int generation) {
+            return new Holder(connections, 0, 0, onlyIfAwake, generation, true);
         }
 
         Holder in(int leased) {
-            return new Holder(connections, queue, idle, onlyIfAwake, leased);
-        }
-
-        boolean waits() {
-            return generation == 0;
+            return new Holder(connections, queue, idle, onlyIfAwake, leased, false);
         }
     }
 
@@ -226,7 +223,11 @@ final class GatewayDatabase {
 
     private void onCheckout(Checkout checkout) {
         checkouts++;
-        holders.put(checkout.holder(), new Holder(checkout.connections(), checkout.onlyIfAwake()));
+        Holder before = holders.get(checkout.holder());
+        holders.put(
+                checkout.holder(),
+                Holder.waiting(
+                        checkout.connections(), checkout.onlyIfAwake(), before == null ? 0 : before.generation()));
         if (lease.isPresent() && !acquiring) {
             grantWaiting(lease.get());
         } else {
@@ -243,7 +244,8 @@ final class GatewayDatabase {
     private void onKeep(Keep keep) {
         checkouts++;
         int kept = keep.lease().generation();
-        holders.put(keep.holder(), new Holder(keep.connections(), true).in(kept));
+        holders.put(
+                keep.holder(), Holder.waiting(keep.connections(), true, kept).in(kept));
         if (lease.isEmpty() && kept > revokedGeneration) {
             lease = Optional.of(keep.lease());
             metrics.granted();
@@ -266,7 +268,8 @@ final class GatewayDatabase {
                             count.waiting(),
                             count.idle(),
                             holder.onlyIfAwake(),
-                            holder.generation()));
+                            holder.generation(),
+                            holder.waits()));
             renewIfChanged();
         }
     }
@@ -333,7 +336,7 @@ final class GatewayDatabase {
         if (holder == null) {
             return;
         }
-        holders.put(failed.holder(), new Holder(holder.connections(), failed.onlyIfAwake()));
+        holders.put(failed.holder(), Holder.waiting(holder.connections(), failed.onlyIfAwake(), holder.generation()));
         Lease current = lease.orElse(null);
         if (current != null && current.generation() > failed.generation() && !acquiring) {
             grantWaiting(current);
@@ -410,6 +413,7 @@ final class GatewayDatabase {
     }
 
     private void onRevoked(int generation, LeaseEvent.Reason reason) {
+        int known = revokedGeneration;
         revokedGeneration = Math.max(revokedGeneration, generation);
         boolean ours = lease.isPresent() && lease.get().generation() <= generation;
         if (ours) {
@@ -417,7 +421,8 @@ final class GatewayDatabase {
             LOG.info("database {}: lease on generation {} revoked, {}", databaseId, generation, reason);
         }
         holders.forEach((holder, state) -> {
-            if (!state.waits() && state.generation() <= generation) {
+            // One that could not connect has older connections still, and a machine that has vanished ends none.
+            if ((!state.waits() || state.generation() > known) && state.generation() <= generation) {
                 holder.revoked(state.generation(), reason);
             }
         });

@@ -378,6 +378,35 @@ class GatewayDatabaseTest {
     }
 
     @Test
+    void givenConnectFailure_whenTheWriterIsLost_thenItsOlderConnectionsAreRevokedOnce() {
+        Session session = new Session();
+        ActorRef<LeaseEvent> gateway = leased(session);
+        session.connectFailed(2);
+        database.expectMessage(new LeaseCommand.Unanswered("gw"));
+
+        gateway.tell(lost(2));
+        gateway.tell(lost(2));
+        gateway.tell(granted(3));
+
+        session.told.expectMessage(lost(2));
+        session.expectLease(3);
+    }
+
+    @Test
+    void givenConnectFailureAndAnotherCheckout_whenTheNextGenerationIsGranted_thenTheLastIsRevokedFirst() {
+        Session session = new Session();
+        ActorRef<LeaseEvent> gateway = leased(session);
+        session.connectFailed(2);
+        session.checkout();
+        database.expectMessage(new LeaseCommand.Unanswered("gw"));
+
+        gateway.tell(granted(3));
+
+        session.told.expectMessage(lost(2));
+        session.expectLease(3);
+    }
+
+    @Test
     void givenGrantOfTheNextGeneration_whenTheRevocationWasLost_thenOldSessionsAreTold() {
         Session old = new Session();
         ActorRef<LeaseEvent> gateway = leased(old);

@@ -64,7 +64,7 @@ final class StatusServer implements AutoCloseable {
     }
 
     private void answer(HttpExchange exchange, boolean ready) throws IOException {
-        Optional<SortedMap<String, Health.RoleHealth>> roles = node.map(Node::health);
+        Optional<SortedMap<String, Health.RoleHealth>> roles = node.map(Node::readiness);
         boolean all = roles.stream().flatMap(map -> map.values().stream()).allMatch(Health.RoleHealth::ready)
                 && roles.isPresent();
         Object body = roles.isPresent() ? Map.of("roles", roles.get()) : Map.of("waits", waitsFor);

@@ -87,6 +87,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -178,6 +179,9 @@ public final class Node {
 
     /** Completes when two Safekeepers have been reachable. */
     private final CompletableFuture<Void> quorum = new CompletableFuture<>();
+
+    /** This node's own Safekeepers, until they follow the writers that the others do. */
+    private final Set<SafekeeperId> catchingUp = ConcurrentHashMap.newKeySet();
 
     private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
 
@@ -480,7 +484,9 @@ public final class Node {
                     PgReplicationConnection::open,
                     system.settings().config().getBytes(SafekeeperSettings.MAX_WAL),
                     system.settings().config().getBoolean(SafekeeperSettings.AT_ONCE));
-            system.systemActorOf(Safekeeper.create(safekeeper), "safekeeper-" + word, Props.empty());
+            catchingUp.add(id);
+            system.systemActorOf(
+                    Safekeeper.create(safekeeper, () -> catchingUp.remove(id)), "safekeeper-" + word, Props.empty());
         }
     }
 
@@ -748,6 +754,18 @@ public final class Node {
                                             .collect(Collectors.joining("; ")));
                         }
                     });
+        }
+        return roles;
+    }
+
+    /** The same for whoever will end another node when this one is ready: its Safekeeper has to stand in for that one's. */
+    public SortedMap<String, Health.RoleHealth> readiness() {
+        SortedMap<String, Health.RoleHealth> roles = health();
+        for (SafekeeperId id : catchingUp) {
+            roles.computeIfPresent(
+                    Role.SAFEKEEPER.word(),
+                    (role, all) -> new Health.RoleHealth(
+                            all.live(), false, all.detail() + "; " + id + " does not follow all writers yet"));
         }
         return roles;
     }

@@ -20,6 +20,11 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -192,6 +197,9 @@ class ClusterIT {
                 node.stop();
                 node.startAgain(classPath);
                 cluster.awaitAllReady();
+                if (classPath.isEmpty() && machine > MachineCluster.CONTROLS && machine < MachineCluster.GATEWAY) {
+                    assertEquals(3, followers("rolling" + restarts), "the next Safekeeper may go: m" + machine);
+                }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
             }
@@ -205,6 +213,20 @@ class ClusterIT {
                 assertTrue(
                         failures.values().stream().mapToInt(Integer::intValue).sum() <= most, failures::toString);
             }
+        }
+    }
+
+    /** Safekeepers that take WAL from a database's writer. */
+    private int followers(String database) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(
+                        cluster.jdbcUrl(database, MachineCluster.GATEWAY),
+                        tenant.path("pg_user").asText(),
+                        tenant.path("pg_password").asText());
+                Statement statement = connection.createStatement();
+                ResultSet row =
+                        statement.executeQuery("SELECT count(DISTINCT application_name) FROM pg_stat_replication")) {
+            row.next();
+            return row.getInt(1);
         }
     }
 

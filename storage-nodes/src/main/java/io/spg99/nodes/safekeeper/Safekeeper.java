@@ -86,6 +86,12 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
      * @throws IOException what is wrong with the directory, its other user, or the address
      */
     public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings) throws IOException {
+        return create(settings, () -> {});
+    }
+
+    /** @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block */
+    public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings, Runnable caughtUp)
+            throws IOException {
         SafekeeperStore store = SafekeeperStore.open(settings.directory());
         try {
             Map<TimelineId, ServedTimeline> served = new ConcurrentHashMap<>();
@@ -110,7 +116,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         }
                     });
             Parts parts = new Parts(settings, store, seat, server, served, sleepers);
-            return Behaviors.setup(context -> new Safekeeper(context, parts, known));
+            return Behaviors.setup(context -> new Safekeeper(context, parts, known, caughtUp));
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -127,14 +133,16 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         }
     }
 
-    private Safekeeper(ActorContext<SafekeeperCommand> context, Parts parts, List<TimelineId> known) {
+    private Safekeeper(
+            ActorContext<SafekeeperCommand> context, Parts parts, List<TimelineId> known, Runnable caughtUp) {
         super(context);
         context.setLoggerName(Safekeeper.class);
         this.id = parts.settings().id();
         this.parts = parts;
         this.unopened = new HashSet<>(known);
         this.seat = context.spawn(
-                StoreSeat.create(new StoreSeat.Home(parts.seat(), parts.served(), parts.sleepers(), context.getSelf())),
+                StoreSeat.create(new StoreSeat.Home(
+                        parts.seat(), parts.served(), parts.sleepers(), context.getSelf(), caughtUp)),
                 "seat",
                 DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
         context.watch(seat);

@@ -44,6 +44,15 @@ public final class ServedTimeline {
         return !followed && now - usedAt >= time.toNanos() * (attached ? LONGER_FOR_A_WRITER : 1);
     }
 
+    public boolean isFollowed() {
+        return followed;
+    }
+
+    /** True if its writer is followed, and what the quorum was last said to have is here too. */
+    public boolean isAbreast() {
+        return followed && !log.view().flushed().isBefore(quorum);
+    }
+
     public void quorum(Lsn position) {
         quorum = position;
         changed();

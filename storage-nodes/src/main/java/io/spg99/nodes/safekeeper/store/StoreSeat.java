@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -71,12 +72,17 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** Others ask again when they have waited for long. */
     private static final int MOST_EARLY = 16;
 
-    /** What the Safekeeper lends. */
+    /**
+     * What the Safekeeper lends.
+     *
+     * @param caughtUp run once, see {@link CatchingUp}; must not block
+     */
     public record Home(
             SeatOf seat,
             Map<TimelineId, ServedTimeline> served,
             Sleepers sleepers,
-            ActorRef<SafekeeperCommand> safekeeper) {}
+            ActorRef<SafekeeperCommand> safekeeper,
+            Runnable caughtUp) {}
 
     /** Who this store is, for any thread. */
     public static final class SeatOf {
@@ -114,6 +120,9 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     private Standing standing = new Standing.Waiting("is starting");
     private boolean listed;
     private boolean open;
+
+    /** From when it has its seat until it follows the writers that the others do. */
+    private Optional<CatchingUp> catchingUp = Optional.empty();
 
     /** To be answered once all timelines are open. */
     private final List<StoreMessage.Ask> early = new ArrayList<>();
@@ -194,6 +203,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             default -> {
                 greet();
                 look();
+                catchingUp.ifPresent(this::lookAtWriters);
                 report();
             }
         }
@@ -213,6 +223,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 claim.seats(),
                 progress.filter(made -> made.lacking() > 0).isPresent(),
                 asks,
+                count(ServedTimeline::isFollowed),
                 getContext().getSelf());
     }
 
@@ -222,6 +233,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             claim.hear(hello.store(), hello.seats(), hello.lacks(), System.nanoTime());
             refs.put(hello.store(), hello.from());
             look();
+            catchingUp.ifPresent(it -> it.hear(hello.store(), hello.writers(), System.nanoTime()));
             if (hello.asks()) {
                 hello.from().tell(hello(false));
             }
@@ -254,8 +266,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         if (!next.equals(standing)) {
             become(next);
         }
-        timers.startSingleTimer(
-                Tick.LOOK, standing instanceof Standing.Seated && others.size() > 1 ? LOOK_EVERY : LOOK_OFTEN);
+        boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
+        timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
     }
 
     private void become(Standing next) {
@@ -265,6 +277,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 getContext().getLog().info("safekeeper={} has its seat as {}", claim.seat(), seated.name());
                 if (!listed) {
                     listed = true;
+                    catchingUp = Optional.of(new CatchingUp(System.nanoTime()));
                     register();
                     refill();
                 }
@@ -312,6 +325,32 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         WalQuorumSettings usual = WalQuorumSettings.DEFAULT;
         return new WalQuorumSettings(
                 Refill.FILL_LIMIT, usual.firstRetry(), usual.lastRetry(), usual.thirdWait(), usual.watchInterval());
+    }
+
+    // Which writers it follows
+
+    private void lookAtWriters(CatchingUp since) {
+        long now = System.nanoTime();
+        int writers = count(ServedTimeline::isAbreast);
+        if (since.isDone(writers, now)) {
+            getContext().getLog().info("safekeeper={} has caught up: writers={}", claim.seat(), writers);
+        } else if (since.isOverdue(now)) {
+            getContext()
+                    .getLog()
+                    .warn(
+                            "safekeeper={} has not caught up with the others, and is called ready all the same: writers={} limit={}",
+                            claim.seat(),
+                            writers,
+                            CatchingUp.LIMIT);
+        } else {
+            return;
+        }
+        catchingUp = Optional.empty();
+        home.caughtUp().run();
+    }
+
+    private int count(Predicate<ServedTimeline> which) {
+        return (int) home.served().values().stream().filter(which).count();
     }
 
     // What it has

@@ -1,0 +1,53 @@
+package io.spg99.cluster.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.Command;
+
+class MainTest {
+
+    /** As a platform does that meets a damaged jar: it has threads by then. */
+    @Command(name = "half-start")
+    public static final class HalfStart implements Subcommand {
+        @Override
+        public void run() {
+            Thread.ofPlatform().daemon(false).start(new Semaphore(0)::acquireUninterruptibly);
+            throw new NoClassDefFoundError("of/a/damaged/Jar");
+        }
+    }
+
+    @Test
+    void whenAnErrorEndsAStart_thenTheProgramSaysSoAndEnds(@TempDir Path directory) throws Exception {
+        Path services = Files.createDirectories(directory.resolve("META-INF/services"));
+        Files.writeString(services.resolve(Subcommand.class.getName()), HalfStart.class.getName());
+        Path output = directory.resolve("output");
+
+        Process program = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Dspg99.log.dir=" + directory,
+                        "-cp",
+                        System.getProperty("java.class.path") + File.pathSeparator + directory,
+                        Main.class.getName(),
+                        "half-start")
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+
+        try {
+            assertTrue(program.waitFor(1, TimeUnit.MINUTES), "its thread keeps it alive");
+            String said = Files.readString(output);
+            assertEquals(1, program.exitValue(), said);
+            assertTrue(said.contains("spg99: failed: java.lang.NoClassDefFoundError: of/a/damaged/Jar"), said);
+        } finally {
+            program.destroyForcibly();
+        }
+    }
+}

@@ -474,12 +474,12 @@ final class Boot {
 
     /**
      * Safekeepers attach a moment after clients may connect. Two more processes of PostgreSQL that start at the same time hold up the
-     * first client, on two processors by a fifth of its wake, and its first commit, too. What PostgreSQL has taken to start is
-     * about what that client takes, on a fast machine and on a slow one.
+     * first client, on two processors by a fifth of its wake, and its first commit, too. That client is through in twice the time that
+     * PostgreSQL has taken to start, on a fast machine and on a slow one.
      */
     private Duration followLater(Attempt.Starting starting) {
-        Duration took = Duration.between(starting.since(), clock.instant());
-        return took.compareTo(MAX_FOLLOW_LATER) < 0 ? took : MAX_FOLLOW_LATER;
+        Duration later = Duration.between(starting.since(), clock.instant()).multipliedBy(2);
+        return later.compareTo(MAX_FOLLOW_LATER) < 0 ? later : MAX_FOLLOW_LATER;
     }
 
     /** Also again, should the quorum have been lost that was told before. */

@@ -55,6 +55,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
@@ -112,6 +113,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * again later.
      */
     private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
+
+    /**
+     * For so long at most the catalog does not hear that a client has woken its database: most wakes are over sooner. Its commits would take the
+     * processors from the start that the client waits for.
+     */
+    private static final Duration WAKE_UNTOLD = Duration.ofMillis(200);
 
     /** Time after which a projection that failed is repeated. */
     private static final Duration PROJECT_AGAIN = Duration.ofSeconds(2);
@@ -232,6 +239,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         PASSIVATE,
         RESPAWN_POOLS,
         RESPAWN_QUORUM,
+        TELL_WAKE,
         PROJECT
     }
 
@@ -1135,6 +1143,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? none(() -> pools(database))
                         : late(timer);
             case RESPAWN_QUORUM -> none(() -> askQuorumAgain(database));
+            case TELL_WAKE -> none(() -> tellCatalog(database));
             case PROJECT -> none(() -> project(database));
         };
     }
@@ -1605,7 +1614,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void followSoon(Duration after) {
-            startTimer(Timer.FOLLOW, after);
+            // A first commit waits for this, and no timer of Pekko's comes sooner than two ticks of its clock.
+            context.pipeToSelf(
+                    new CompletableFuture<Timer>()
+                            .completeOnTimeout(Timer.FOLLOW, after.toNanos(), TimeUnit.NANOSECONDS),
+                    (timer, failure) -> new Elapsed(Timer.FOLLOW));
         }
 
         @Override
@@ -1940,9 +1953,25 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(
             DatabaseState before, String reason, DatabaseEvent... events) {
         return Effect().persist(List.of(events)).thenRun((DatabaseState after) -> {
-            news.tell(before, after, List.of(events), reason);
-            project(after);
+            news.note(before, after, List.of(events), reason);
+            if (isWakeOfClient(before, after)) {
+                startTimer(Timer.TELL_WAKE, WAKE_UNTOLD);
+            } else {
+                tellCatalog(after);
+            }
         });
+    }
+
+    private boolean isWakeOfClient(DatabaseState before, DatabaseState after) {
+        return before.lifecycle() == Lifecycle.STOPPED
+                && after.lifecycle() == Lifecycle.BOOTING
+                && boot.wantedSince().isPresent();
+    }
+
+    private void tellCatalog(DatabaseState state) {
+        timers.cancel(Timer.TELL_WAKE);
+        news.announce();
+        project(state);
     }
 
     private Effect<DatabaseEvent, DatabaseState> answer(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {

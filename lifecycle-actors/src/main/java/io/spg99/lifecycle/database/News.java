@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,9 @@ final class News {
     private final Clock clock;
     private final Consumer<String> log;
 
+    /** Logged, and not announced yet. */
+    private final List<DatabaseChange> noted = new ArrayList<>();
+
     /** The last event that was announced; the next one waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
 
@@ -34,10 +38,14 @@ final class News {
         this.log = log;
     }
 
-    /** @param events that have led from one to the other */
-    void tell(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
+    /**
+     * Logs it; others hear of it by {@link #announce}.
+     *
+     * @param events that have led from one to the other
+     */
+    void note(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
         if (before.lifecycle() != after.lifecycle()) {
-            tell(
+            note(
                     before,
                     after,
                     "state",
@@ -46,17 +54,17 @@ final class News {
                     reason);
         }
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
-            tellScale(from, events, reason);
+            noteScale(from, events, reason);
         }
     }
 
     /** Each state that the events lead through. */
-    private void tellScale(Existing before, List<DatabaseEvent> events, String reason) {
+    private void noteScale(Existing before, List<DatabaseEvent> events, String reason) {
         Existing at = before;
         for (DatabaseEvent event : events) {
             if (DatabaseState.transition(at, event) instanceof Existing next) {
                 if (next.scaleState() != at.scaleState()) {
-                    tell(
+                    note(
                             at,
                             next,
                             "scale_state",
@@ -69,13 +77,19 @@ final class News {
         }
     }
 
-    private void tell(DatabaseState before, DatabaseState after, String kind, String from, String to, String reason) {
+    private void note(DatabaseState before, DatabaseState after, String kind, String from, String to, String reason) {
         log.accept(from + " -> " + to + ", " + reason);
         if ((after instanceof Existing ? after : before) instanceof Existing database) {
             DatabaseSpec spec = database.spec();
-            announce(new DatabaseChange(
+            noted.add(new DatabaseChange(
                     clock.instant(), kind, spec.databaseId(), spec.tenant(), spec.name(), from, to, reason));
         }
+    }
+
+    /** All that was noted since the last time. */
+    void announce() {
+        noted.forEach(this::announce);
+        noted.clear();
     }
 
     private void announce(DatabaseChange change) {

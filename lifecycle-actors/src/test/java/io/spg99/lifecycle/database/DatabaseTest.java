@@ -15,6 +15,7 @@ import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
@@ -269,6 +270,67 @@ class DatabaseTest {
         world.database.tell(new Database.Start(world.replies.getRef()));
         world.prepared(world.expectPrepare(3));
         assertEquals(Optional.empty(), world.started.getLast().wantedSince());
+    }
+
+    /** From stopped until its number is written, as when a Gateway's client waits. */
+    private QuorumCommand.Prepare wakeForAClient() {
+        world.create();
+        world.expectState("stopped");
+        world.database.tell(new Database.FromGateway(
+                new LeaseCommand.Acquire("gw1", false, Optional.of(Samples.AT), world.gateway.getRef())));
+        world.expectPools(PoolsCommand.FromGateway.class);
+        world.say(PoolsEvent.Demand.INSTANCE);
+        QuorumCommand.Prepare prepare = world.expectPrepare(2);
+        awaitBootingActor();
+        return prepare;
+    }
+
+    /** It answers when it is through with what it was told before. */
+    private void awaitBootingActor() {
+        world.database.tell(new Database.Start(world.replies.getRef()));
+        assertEquals(
+                "booting",
+                world.replies
+                        .expectMessageClass(DatabaseReply.Accepted.class)
+                        .view()
+                        .state());
+    }
+
+    private List<String> announced() {
+        return world.catalog.changes.stream().map(DatabaseChange::to).toList();
+    }
+
+    @Test
+    void givenAClientThatWaits_whenItsWakeIsShort_thenTheCatalogHearsAllOfItAfterwards() {
+        QuorumCommand.Prepare prepare = wakeForAClient();
+        assertEquals("stopped", world.catalog.last());
+        assertEquals(List.of("creating", "stopped"), announced());
+
+        world.prepared(prepare);
+        world.following(world.accepting(2));
+        world.configured(2);
+
+        world.expectState("ready");
+        assertEquals(List.of("creating", "stopped", "booting", "ready"), announced());
+    }
+
+    @Test
+    void givenAClientThatWaits_whenItsWakeTakesLonger_thenTheCatalogHearsThatItBoots() {
+        wakeForAClient();
+
+        world.timePasses(Duration.ofMillis(200));
+
+        world.expectState("booting");
+        assertEquals(List.of("creating", "stopped", "booting"), announced());
+    }
+
+    @Test
+    void givenAStartThatTookAWhile_whenItAccepts_thenSafekeepersFollowWithoutATickOfPekkosClock() {
+        world.prepared(wakeForAClient());
+        awaitBootingActor();
+        world.clock.advance(Duration.ofMillis(10));
+
+        assertEquals(2, world.accepting(2).generation());
     }
 
     @Test

@@ -4,12 +4,10 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.ssl.SslContext;
-import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.tests.process.LocalPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,8 +38,7 @@ final class ClientsBench extends Benchmark {
     @Override
     void measure(Path directory) throws Exception {
         try (LocalPostgres server = LocalPostgres.create(directory.resolve("server"))) {
-            PlatformPki.open(directory.resolve("pki"), Clock.systemUTC()).gatewayServer(List.of("127.0.0.1"));
-            server.start();
+            GatewayBench.startEmpty(server, directory.resolve("pki"));
             Process gateway = GatewayBench.startGateway(server, directory.resolve("pki"));
             EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
             try {

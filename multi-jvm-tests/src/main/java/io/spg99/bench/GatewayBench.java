@@ -133,6 +133,12 @@ final class GatewayBench extends Benchmark {
 
     /** @param scale pgbench's, of the tables that it gets */
     static void start(LocalPostgres server, Path pki, int scale) throws IOException {
+        startEmpty(server, pki);
+        new PgBench("direct", CommitBench.local(server)).fill(scale);
+    }
+
+    /** The same without pgbench's tables. */
+    static void startEmpty(LocalPostgres server, Path pki) throws IOException {
         server.useTls(PlatformPki.open(pki, Clock.systemUTC()).gatewayServer(List.of("127.0.0.1")));
         server.set("max_connections", "300");
         server.set("fsync", "off");
@@ -140,7 +146,6 @@ final class GatewayBench extends Benchmark {
         Optional<Path> library = NativeLibrary.install("spg99_session", server.socketDirectory());
         library.ifPresent(path -> server.set("shared_preload_libraries", path.toString()));
         server.start();
-        new PgBench("direct", CommitBench.local(server)).fill(scale);
     }
 
     /** @param more options of {@link GatewayProcess} */

@@ -244,8 +244,7 @@ final class GatewayDatabase {
     private void onKeep(Keep keep) {
         checkouts++;
         int kept = keep.lease().generation();
-        holders.put(
-                keep.holder(), Holder.waiting(keep.connections(), true, kept).in(kept));
+        holders.put(keep.holder(), new Holder(keep.connections(), 0, 0, true, kept, false));
         if (lease.isEmpty() && kept > revokedGeneration) {
             lease = Optional.of(keep.lease());
             metrics.granted();

@@ -246,10 +246,7 @@ class DatabaseTest {
     void givenAClientThatHasWaited_whenItWakesTheDatabase_thenTheGenerationKnowsSinceWhen() {
         world.create();
         Optional<Instant> since = Optional.of(Samples.AT);
-        world.database.tell(
-                new Database.FromGateway(new LeaseCommand.Acquire("gw1", false, since, world.gateway.getRef())));
-        world.expectPools(PoolsCommand.FromGateway.class);
-        world.say(PoolsEvent.Demand.INSTANCE);
+        world.demand(since);
         world.boot(2);
         assertEquals(since, world.started.getLast().wantedSince());
     }
@@ -257,10 +254,7 @@ class DatabaseTest {
     @Test
     void givenAWakeThatWasCancelled_whenStartedLater_thenItHasNotThatClientsPlaceInLine() {
         world.create();
-        world.database.tell(new Database.FromGateway(
-                new LeaseCommand.Acquire("gw1", false, Optional.of(Samples.AT), world.gateway.getRef())));
-        world.expectPools(PoolsCommand.FromGateway.class);
-        world.say(PoolsEvent.Demand.INSTANCE);
+        world.demand(Optional.of(Samples.AT));
         world.expectPrepare(2);
         world.database.tell(new Database.Stop(world.replies.getRef()));
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
@@ -276,10 +270,7 @@ class DatabaseTest {
     private QuorumCommand.Prepare wakeForAClient() {
         world.create();
         world.expectState("stopped");
-        world.database.tell(new Database.FromGateway(
-                new LeaseCommand.Acquire("gw1", false, Optional.of(Samples.AT), world.gateway.getRef())));
-        world.expectPools(PoolsCommand.FromGateway.class);
-        world.say(PoolsEvent.Demand.INSTANCE);
+        world.demand(Optional.of(Samples.AT));
         QuorumCommand.Prepare prepare = world.expectPrepare(2);
         awaitBootingActor();
         return prepare;

@@ -33,6 +33,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -241,12 +242,21 @@ final class World {
     }
 
     void acquire() {
-        database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", gateway.getRef())));
+        acquire(Optional.empty());
+    }
+
+    private void acquire(Optional<Instant> since) {
+        database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", false, since, gateway.getRef())));
         expectPools(PoolsCommand.FromGateway.class);
     }
 
     void demand() {
-        acquire();
+        demand(Optional.empty());
+    }
+
+    /** @param since when the client began to wait, if its Gateway says so */
+    void demand(Optional<Instant> since) {
+        acquire(since);
         say(PoolsEvent.Demand.INSTANCE);
     }
 

@@ -164,6 +164,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 "listeners");
         context.spawn(safekeepers.follow(), "safekeepers");
         look();
+        lookLater();
     }
 
     @Override
@@ -205,8 +206,15 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 look();
                 catchingUp.ifPresent(this::lookAtWriters);
                 report();
+                lookLater();
             }
         }
+    }
+
+    /** Only a tick asks for the next: if greetings did, frequent ones would put it off for ever. */
+    private void lookLater() {
+        boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
+        timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
     }
 
     // Who has the seat
@@ -266,8 +274,6 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         if (!next.equals(standing)) {
             become(next);
         }
-        boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
-        timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
     }
 
     private void become(Standing next) {

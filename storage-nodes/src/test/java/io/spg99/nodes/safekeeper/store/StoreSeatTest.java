@@ -1,0 +1,48 @@
+package io.spg99.nodes.safekeeper.store;
+
+import io.spg99.nodes.safekeeper.serve.Sleepers;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class StoreSeatTest {
+
+    private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+    private final ManualTime time = ManualTime.get(kit.system());
+
+    @AfterEach
+    void stop() {
+        kit.shutdownTestKit();
+    }
+
+    @Test
+    void givenGreetingsThatComeOftenerThanItLooks_thenItFindsThatItHasCaughtUp(@TempDir Path directory)
+            throws IOException {
+        TestProbe<StoreMessage> peer = kit.createTestProbe(StoreMessage.class);
+        TestProbe<String> node = kit.createTestProbe(String.class);
+        ActorRef<StoreMessage> seat = kit.spawn(StoreSeat.create(new StoreSeat.Home(
+                StoreSeat.open(directory, SafekeeperId.ALL.getFirst(), true, false),
+                Map.of(),
+                new Sleepers(timeline -> Optional.empty()),
+                kit.system().ignoreRef(),
+                () -> node.getRef().tell("caught up"))));
+
+        for (int greeting = 0; greeting < 10; greeting++) {
+            seat.tell(new StoreMessage.Hello("peer", Seats.NONE, false, true, 0, peer.getRef()));
+            peer.expectMessageClass(StoreMessage.Hello.class);
+            time.timePasses(Duration.ofMillis(100));
+        }
+
+        node.expectMessage("caught up");
+    }
+}

@@ -6,11 +6,13 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.BitSet;
 import java.util.zip.CRC32C;
 
 /** Reads single groups of one layer out of object storage, and believes none of them unchecked. For any thread. */
 final class LayerReader {
+
+    /** Groups read from object storage at once, 4 MB decompressed. */
+    static final int GROUPS_AT_ONCE = 64;
 
     private final ObjectStore objects;
     private final String key;
@@ -65,44 +67,53 @@ final class LayerReader {
 
     /** The blocks of a group, one after the other. */
     byte[] group(int group) throws IOException {
-        int length = (int) (offsets[group + 1] - offsets[group]);
-        return decompress(group, objects.read(key, offsets[group], length), 0);
+        return groups(group, 1)[0];
     }
 
     /** The blocks of {@code count} groups, read at once. */
     byte[][] groups(int first, int count) throws IOException {
-        BitSet all = new BitSet(count);
-        all.set(0, count);
-        return groups(first, all);
-    }
-
-    /**
-     * The blocks of several groups, read at once, with what lies between them.
-     *
-     * @param wanted not empty; counted from {@code first}
-     * @return as many as the last of them asks for; null where it was not wanted
-     */
-    byte[][] groups(int first, BitSet wanted) throws IOException {
-        int length = Math.toIntExact(offsets[first + wanted.length()] - offsets[first]);
-        byte[] compressed = objects.read(key, offsets[first], length);
-        byte[][] groups = new byte[wanted.length()][];
-        for (int i = wanted.nextSetBit(0); i >= 0; i = wanted.nextSetBit(i + 1)) {
-            groups[i] = decompress(first + i, compressed, (int) (offsets[first + i] - offsets[first]));
+        Stretch stretch = stretch(first, count);
+        byte[][] groups = new byte[count][];
+        for (int i = 0; i < count; i++) {
+            groups[i] = new byte[size(first + i)];
+            stretch.decompress(first + i, groups[i]);
         }
         return groups;
     }
 
-    private byte[] decompress(int group, byte[] compressed, int offset) throws CorruptSnapshotException {
-        int length = (int) (offsets[group + 1] - offsets[group]);
-        if (LayerFormat.crc(compressed, offset, length) != checksums[group]) {
-            throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
+    /** Reads {@code count} groups with one request. */
+    Stretch stretch(int first, int count) throws IOException {
+        int length = Math.toIntExact(offsets[first + count] - offsets[first]);
+        return new Stretch(offsets[first], objects.read(key, offsets[first], length));
+    }
+
+    private int size(int group) {
+        return LayerFormat.blocksIn(group, layer.blocks()) * Blocks.SIZE;
+    }
+
+    /** Groups that follow each other, as they are stored. Damage counts only in those that are decompressed. */
+    final class Stretch {
+        private final long start;
+        private final byte[] compressed;
+
+        private Stretch(long start, byte[] compressed) {
+            this.start = start;
+            this.compressed = compressed;
         }
-        byte[] blocks = new byte[LayerFormat.blocksIn(group, layer.blocks()) * Blocks.SIZE];
-        long size = Zstd.decompressByteArray(blocks, 0, blocks.length, compressed, offset, length);
-        if (size != blocks.length) {
-            throw new CorruptSnapshotException(
-                    key, "group=" + group + " expectedBytes=" + blocks.length + " actual=" + size);
+
+        /** @param into has the group's blocks afterwards, from its beginning on */
+        void decompress(int group, byte[] into) throws CorruptSnapshotException {
+            int offset = (int) (offsets[group] - start);
+            int length = (int) (offsets[group + 1] - offsets[group]);
+            if (LayerFormat.crc(compressed, offset, length) != checksums[group]) {
+                throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
+            }
+            int expected = size(group);
+            long size = Zstd.decompressByteArray(into, 0, expected, compressed, offset, length);
+            if (size != expected) {
+                throw new CorruptSnapshotException(
+                        key, "group=" + group + " expectedBytes=" + expected + " actual=" + size);
+            }
         }
-        return blocks;
     }
 }

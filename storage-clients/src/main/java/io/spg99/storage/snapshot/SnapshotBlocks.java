@@ -69,13 +69,10 @@ public final class SnapshotBlocks implements BlockSource {
     }
 
     private ByteBuffer readNow(List<BlockRange> pieces) throws IOException {
-        ByteBuffer blocks =
-                ByteBuffer.allocate(pieces.stream().mapToInt(BlockRange::count).sum() * Blocks.SIZE);
         try {
-            snapshot.read(pieces, (block, n, bytes, offset) -> blocks.put(bytes, offset, n * Blocks.SIZE));
+            return ByteBuffer.wrap(snapshot.read(pieces));
         } catch (CorruptSnapshotException e) {
             throw new UnreadableBlocksException("blocks are damaged: first of them=" + pieces.getFirst(), e);
         }
-        return blocks.flip();
     }
 }

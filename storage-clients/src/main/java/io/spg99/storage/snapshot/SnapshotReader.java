@@ -9,28 +9,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
 /** Reads blocks of one snapshot. For any thread; blocks. */
 public final class SnapshotReader {
 
     /** Groups kept decompressed, 64 kB each: neighbours of what was read last. */
     private static final int CACHED_GROUPS = 64;
-
-    /** Groups read from object storage at once, 4 MB decompressed. */
-    private static final int GROUPS_AT_ONCE = 64;
-
-    /** Groups that lie no further from each other are read at once: what is between them costs less than another request. */
-    private static final int NEAR = 8;
-
-    private static final byte[] NOT_READ = {};
 
     private final SnapshotStore store;
     private final Manifest manifest;
@@ -85,7 +74,7 @@ public final class SnapshotReader {
      */
     public void read(SnapshotFile file, int first, int count, Sink sink) throws IOException {
         for (SnapshotFile.Run run : file.runs(first, count)) {
-            readRun(file, run, this::groups, sink);
+            readRun(file, run, sink);
         }
     }
 
@@ -94,32 +83,35 @@ public final class SnapshotReader {
      *
      * @throws CorruptSnapshotException if what is stored is not what was written
      */
-    void read(List<BlockRange> ranges, Sink sink) throws IOException {
+    byte[] read(List<BlockRange> ranges) throws IOException {
+        byte[] result = new byte[ranges.stream().mapToInt(BlockRange::count).sum() * Blocks.SIZE];
         if (ranges.size() == 1) {
+            // The next read is likely to go on where this one ends, in groups that are cached.
             BlockRange only = ranges.getFirst();
-            read(file(only), only.first(), only.count(), sink);
-            return;
+            read(file(only), only.first(), only.count(), copying(only.first(), result, 0));
+            return result;
         }
-        NavigableMap<Long, byte[]> near = new TreeMap<>();
-        for (BlockRange range : ranges) {
-            for (SnapshotFile.Run run : file(range).runs(range.first(), range.count())) {
-                for (int at = run.position(); run.layer() >= 0 && at < run.position() + run.count(); at++) {
-                    near.put(key(run.layer(), at / LayerFormat.GROUP), NOT_READ);
-                }
-            }
-        }
-        readNear(near);
-        Groups known = (layer, first, count) -> {
-            byte[][] groups = new byte[count][];
-            Arrays.setAll(groups, i -> near.get(key(layer, first + i)));
-            return groups;
-        };
+        Gathering gathering = new Gathering(result);
+        int offset = 0;
         for (BlockRange range : ranges) {
             SnapshotFile file = file(range);
             for (SnapshotFile.Run run : file.runs(range.first(), range.count())) {
-                readRun(file, run, known, sink);
+                if (run.layer() >= 0) {
+                    gathering.want(run, offset);
+                } else {
+                    readRun(file, run, copying(run.first(), result, offset));
+                }
+                offset += run.count() * Blocks.SIZE;
             }
         }
+        gathering.read(this::layer);
+        return result;
+    }
+
+    /** Puts a file's block number {@code start} at byte {@code at}, and the others after it. */
+    private static Sink copying(int start, byte[] into, int at) {
+        return (first, count, bytes, offset) ->
+                System.arraycopy(bytes, offset, into, at + (first - start) * Blocks.SIZE, count * Blocks.SIZE);
     }
 
     private SnapshotFile file(BlockRange range) throws IOException {
@@ -129,28 +121,6 @@ public final class SnapshotReader {
 
     private static long key(int layer, int group) {
         return ((long) layer << 32) | group;
-    }
-
-    /** Reads the groups that are the keys. */
-    private void readNear(NavigableMap<Long, byte[]> groups) throws IOException {
-        List<Long> keys = List.copyOf(groups.keySet());
-        int next = 0;
-        while (next < keys.size()) {
-            long first = keys.get(next);
-            BitSet wanted = new BitSet();
-            wanted.set(0);
-            next++;
-            while (next < keys.size()
-                    && keys.get(next) - keys.get(next - 1) <= NEAR
-                    && keys.get(next) - first < GROUPS_AT_ONCE) {
-                wanted.set((int) (keys.get(next) - first));
-                next++;
-            }
-            byte[][] read = layer((int) (first >>> 32)).groups((int) first, wanted);
-            for (int i = wanted.nextSetBit(0); i >= 0; i = wanted.nextSetBit(i + 1)) {
-                groups.put(first + i, read[i]);
-            }
-        }
     }
 
     /**
@@ -173,13 +143,7 @@ public final class SnapshotReader {
 
     private record Placed(long place, BlockRange block) {}
 
-    /** Where groups come from. */
-    @FunctionalInterface
-    private interface Groups {
-        byte[][] read(int layer, int first, int count) throws IOException;
-    }
-
-    private void readRun(SnapshotFile file, SnapshotFile.Run run, Groups source, Sink sink) throws IOException {
+    private void readRun(SnapshotFile file, SnapshotFile.Run run, Sink sink) throws IOException {
         switch (run.layer()) {
             case SnapshotFile.IMAGE -> readImage(file, run, sink);
             case SnapshotFile.ZEROS -> {
@@ -188,12 +152,12 @@ public final class SnapshotReader {
                     sink.accept(block, 1, zeros, 0);
                 }
             }
-            default -> readLayer(run, source, sink);
+            default -> readLayer(run, sink);
         }
     }
 
     private void readImage(SnapshotFile file, SnapshotFile.Run run, Sink sink) throws IOException {
-        int most = GROUPS_AT_ONCE * LayerFormat.GROUP;
+        int most = LayerReader.GROUPS_AT_ONCE * LayerFormat.GROUP;
         try (FileChannel channel = FileChannel.open(image.resolve(file.path()), StandardOpenOption.READ)) {
             int next = run.first();
             while (next < run.end()) {
@@ -213,14 +177,14 @@ public final class SnapshotReader {
         }
     }
 
-    private void readLayer(SnapshotFile.Run run, Groups source, Sink sink) throws IOException {
+    private void readLayer(SnapshotFile.Run run, Sink sink) throws IOException {
         int block = run.first();
         int position = run.position();
         int end = position + run.count();
         while (position < end) {
             int group = position / LayerFormat.GROUP;
             int last = (end - 1) / LayerFormat.GROUP;
-            byte[][] read = source.read(run.layer(), group, Math.min(last - group + 1, GROUPS_AT_ONCE));
+            byte[][] read = groups(run.layer(), group, Math.min(last - group + 1, LayerReader.GROUPS_AT_ONCE));
             for (byte[] bytes : read) {
                 int inGroup = position % LayerFormat.GROUP;
                 int count = Math.min(LayerFormat.GROUP - inGroup, end - position);

@@ -354,6 +354,54 @@ class SnapshotBuilderTest {
         }
     }
 
+    @Test
+    void givenRangesOfLayersImageAndZeros_whenReadTogetherInAnyOrder_thenEachIsInItsPlace() throws Exception {
+        int large = 8 * (LayerReader.GROUPS_AT_ONCE + 20) + 3;
+        Manifest manifest = next(first(), () -> write(data, "base/5/16385", blocks(large)));
+        manifest = next(manifest, () -> {
+            overwrite("base/5/1259", 5, blocks(3));
+            overwrite("base/5/16385", 100, new byte[12 * Blocks.SIZE]);
+            overwrite("base/5/16385", 300, blocks(21));
+        });
+        SnapshotReader reader = new SnapshotReader(store, manifest, image);
+        SnapshotBlocks source = new SnapshotBlocks(reader, Runnable::run);
+        RelationFile table = RelationFile.parse("base/5/16385").orElseThrow();
+        RelationFile catalog = RelationFile.parse("base/5/1259").orElseThrow();
+
+        List<BlockRange> whole = List.of(new BlockRange(table, 0, large), new BlockRange(catalog, 0, 20));
+        assertArrayEquals(bytes(whole), read(source, whole));
+        for (int round = 0; round < 40; round++) {
+            List<BlockRange> some = Stream.generate(() -> anyRange(reader, random.nextInt(4) == 0 ? catalog : table))
+                    .limit(2 + random.nextInt(8))
+                    .toList();
+            assertArrayEquals(bytes(some), read(source, some), "blocks=" + some);
+        }
+    }
+
+    private BlockRange anyRange(SnapshotReader reader, RelationFile file) {
+        int first = random.nextInt(reader.blocks(file));
+        return new BlockRange(file, first, 1 + random.nextInt(Math.min(20, reader.blocks(file) - first)));
+    }
+
+    @Test
+    void givenADamagedGroup_whenThoseAroundItAreReadTogether_thenOnlyWhoWantsItFails() throws Exception {
+        Manifest manifest = next(first(), () -> write(data, "base/5/16385", blocks(24)));
+        Layer layer = manifest.layers().getFirst();
+        String key = store.layerKey(layer.name());
+        byte[] stored = objects.read(key, 0, (int) layer.bytes());
+        stored[stored.length / 2] ^= 1;
+        objects.delete(key);
+        objects.putIfAbsent(key, stored);
+        SnapshotReader reader = new SnapshotReader(store, manifest, image);
+        RelationFile table = RelationFile.parse("base/5/16385").orElseThrow();
+        List<BlockRange> around = List.of(new BlockRange(table, 7, 1), new BlockRange(table, 16, 1));
+
+        assertArrayEquals(bytes(around), reader.read(around));
+        assertThrows(
+                CorruptSnapshotException.class,
+                () -> reader.read(List.of(new BlockRange(table, 7, 1), new BlockRange(table, 8, 1))));
+    }
+
     /** And some that it does not have. */
     private static Map<RelationFile, BitSet> everyBlock(Manifest manifest) {
         Map<RelationFile, BitSet> blocks = new HashMap<>();

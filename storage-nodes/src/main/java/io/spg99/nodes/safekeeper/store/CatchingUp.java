@@ -3,6 +3,7 @@ package io.spg99.nodes.safekeeper.store;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Whether a Safekeeper that has started can stand in for another: until it follows the writers that the others follow, commits would wait if
@@ -29,9 +30,9 @@ final class CatchingUp {
         this.since = now;
     }
 
-    /** @param writers how many another store follows */
-    void hear(String store, int writers, long now) {
-        others.put(store, new Said(writers, now));
+    /** @param writers how many another store follows; if none says, as at the beginning of an upgrade, only the limit is left */
+    void hear(String store, Optional<Integer> writers, long now) {
+        writers.ifPresent(count -> others.put(store, new Said(count, now)));
     }
 
     /** @param writers how many this one is abreast of */

@@ -23,9 +23,15 @@ public sealed interface StoreMessage extends StorageMessage {
      * @param seats as they are on its disk
      * @param lacks both others have something that it has not
      * @param asks  it wants to hear the same
-     * @param writers how many it follows; 0 from builds that do not say
+     * @param writers how many it follows; empty from builds that do not say
      */
-    record Hello(String store, Seats seats, boolean lacks, boolean asks, int writers, ActorRef<StoreMessage> from)
+    record Hello(
+            String store,
+            Seats seats,
+            boolean lacks,
+            boolean asks,
+            Optional<Integer> writers,
+            ActorRef<StoreMessage> from)
             implements StoreMessage {}
 
     /** @param after the last name of the page before; empty for the first page */

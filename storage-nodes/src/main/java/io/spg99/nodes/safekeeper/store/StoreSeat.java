@@ -231,7 +231,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 claim.seats(),
                 progress.filter(made -> made.lacking() > 0).isPresent(),
                 asks,
-                count(ServedTimeline::isFollowed),
+                Optional.of(count(ServedTimeline::isFollowed)),
                 getContext().getSelf());
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class CatchingUpTest {
@@ -18,16 +19,25 @@ class CatchingUpTest {
     }
 
     @Test
+    void givenStoresOfAVersionThatSaysNoNumber_thenItGoesByThoseThatDo() {
+        catchingUp.hear("a", Optional.empty(), 0);
+        assertFalse(catchingUp.isDone(0, SECOND));
+
+        catchingUp.hear("b", Optional.of(2), SECOND);
+        assertTrue(catchingUp.isDone(2, SECOND));
+    }
+
+    @Test
     void givenThatNoDatabaseIsAwake_thenItIsDoneAtOnce() {
-        catchingUp.hear("a", 0, 0);
+        catchingUp.hear("a", Optional.of(0), 0);
 
         assertTrue(catchingUp.isDone(0, 0));
     }
 
     @Test
     void givenOthersThatFollowWriters_thenItIsDoneWhenItHasAsManyAsEachOfThem() {
-        catchingUp.hear("a", 3, 0);
-        catchingUp.hear("b", 0, 0);
+        catchingUp.hear("a", Optional.of(3), 0);
+        catchingUp.hear("b", Optional.of(0), 0);
 
         assertFalse(catchingUp.isDone(2, SECOND));
         assertTrue(catchingUp.isDone(3, SECOND));
@@ -35,16 +45,16 @@ class CatchingUpTest {
 
     @Test
     void whenADatabaseGoesToSleep_thenItIsNotWaitedFor() {
-        catchingUp.hear("a", 3, 0);
-        catchingUp.hear("a", 2, SECOND);
+        catchingUp.hear("a", Optional.of(3), 0);
+        catchingUp.hear("a", Optional.of(2), SECOND);
 
         assertTrue(catchingUp.isDone(2, SECOND));
     }
 
     @Test
     void whenAStoreFallsSilent_thenWhatItSaidCountsNoLonger() {
-        catchingUp.hear("a", 3, 0);
-        catchingUp.hear("b", 2, 4 * SECOND);
+        catchingUp.hear("a", Optional.of(3), 0);
+        catchingUp.hear("b", Optional.of(2), 4 * SECOND);
 
         assertFalse(catchingUp.isDone(2, 5 * SECOND));
         assertTrue(catchingUp.isDone(2, 6 * SECOND));

@@ -3,6 +3,7 @@ package io.spg99.nodes.safekeeper.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.StorageMessage;
+import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.serialization.Serialization;
@@ -14,6 +15,10 @@ import org.junit.jupiter.api.Test;
 class StoreMessageTest {
 
     record HelloWithoutWriters(String store, Seats seats, boolean lacks, boolean asks, ActorRef<StoreMessage> from)
+            implements StorageMessage {}
+
+    record HelloWithNumber(
+            String store, Seats seats, boolean lacks, boolean asks, int writers, ActorRef<StoreMessage> from)
             implements StorageMessage {}
 
     private final ActorTestKit actors = ActorTestKit.create();
@@ -37,9 +42,19 @@ class StoreMessageTest {
                 earlier,
                 readAs(
                         HelloWithoutWriters.class,
-                        new StoreMessage.Hello("0123abcd", Seats.NONE, true, false, 7, from)));
+                        new StoreMessage.Hello("0123abcd", Seats.NONE, true, false, Optional.of(7), from)));
         assertEquals(
-                new StoreMessage.Hello("0123abcd", Seats.NONE, true, false, 0, from),
+                new StoreMessage.Hello("0123abcd", Seats.NONE, true, false, Optional.empty(), from),
                 readAs(StoreMessage.Hello.class, earlier));
+    }
+
+    @Test
+    void givenAStoreThatAlwaysHasANumberOfWriters_thenEachUnderstandsTheOther() {
+        ActorRef<StoreMessage> from = actors.<StoreMessage>createTestProbe().ref();
+        HelloWithNumber earlier = new HelloWithNumber("0123abcd", Seats.NONE, true, false, 7, from);
+        StoreMessage.Hello ours = new StoreMessage.Hello("0123abcd", Seats.NONE, true, false, Optional.of(7), from);
+
+        assertEquals(earlier, readAs(HelloWithNumber.class, ours));
+        assertEquals(ours, readAs(StoreMessage.Hello.class, earlier));
     }
 }

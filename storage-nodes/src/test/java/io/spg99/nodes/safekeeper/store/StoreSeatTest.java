@@ -38,7 +38,7 @@ class StoreSeatTest {
                 () -> node.getRef().tell("caught up"))));
 
         for (int greeting = 0; greeting < 10; greeting++) {
-            seat.tell(new StoreMessage.Hello("peer", Seats.NONE, false, true, 0, peer.getRef()));
+            seat.tell(new StoreMessage.Hello("peer", Seats.NONE, false, true, Optional.of(0), peer.getRef()));
             peer.expectMessageClass(StoreMessage.Hello.class);
             time.timePasses(Duration.ofMillis(100));
         }

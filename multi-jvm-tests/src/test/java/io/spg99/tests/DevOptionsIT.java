@@ -3,9 +3,11 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -88,6 +90,24 @@ class DevOptionsIT {
         try (DevProcess dev = DevProcess.ready(launched, data)) {
             connect(dev);
             dev.api().stop("demo", "app");
+            connect(dev);
+        }
+    }
+
+    /** In a mount namespace of the program's own, which ends with it. */
+    @Test
+    void givenDisksMountedForItsParts_whenStartedWithReset_thenDatabasesWork() throws Exception {
+        assumeTrue(Program.succeeds("unshare", "--mount", "true"), "no right to mount");
+        Path data = directory.resolve("data");
+        String mount = """
+                for part in postgres safekeepers logs; do
+                    mkdir -p "$1/$part" && mount -t tmpfs -o mode=700 tmpfs "$1/$part" && mkdir "$1/$part/lost+found" || exit
+                done
+                shift && exec "$@"
+                """;
+        Process launched = DevProcess.launch(
+                List.of("unshare", "--mount", "sh", "-c", mount, "sh", data.toString()), data, "--reset");
+        try (DevProcess dev = DevProcess.ready(launched, data)) {
             connect(dev);
         }
     }

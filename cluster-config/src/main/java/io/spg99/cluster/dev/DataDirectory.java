@@ -14,10 +14,12 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -51,6 +53,9 @@ public final class DataDirectory implements AutoCloseable {
     /** What may be in a directory without a marker that has our keys. */
     private static final Set<String> OURS =
             Set.of("secrets", "pki", "objects", "safekeepers", "postgres", "logs", "dev.json");
+
+    /** Parts that may get a disk of their own before the first start. */
+    private static final List<String> MOUNTED = List.of("postgres", "safekeepers", "logs");
 
     /** Where PostgreSQL's files go when root's directory is closed to the user that PostgreSQL runs as. */
     private static final Path SYSTEM_STATE = Path.of("/var/lib/spg99");
@@ -192,6 +197,22 @@ public final class DataDirectory implements AutoCloseable {
                         || !Files.getFileStore(objects).equals(Files.getFileStore(root)));
     }
 
+    /** Those of {@link #MOUNTED} that are there, and hold no more than a new file system does. */
+    private static List<Path> emptyParts(Path root) throws IOException {
+        List<Path> empty = new ArrayList<>();
+        for (String name : MOUNTED) {
+            Path part = root.resolve(name);
+            if (Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS)) {
+                try (Stream<Path> content = Files.list(part)) {
+                    if (content.allMatch(path -> path.endsWith("lost+found"))) {
+                        empty.add(part);
+                    }
+                }
+            }
+        }
+        return empty;
+    }
+
     private static void refuseForeign(Path root) throws IOException {
         if (Files.exists(root) && !Files.isDirectory(root)) {
             throw new UserError("%s is not a directory: choose another with --data DIR".formatted(root));
@@ -202,8 +223,10 @@ public final class DataDirectory implements AutoCloseable {
         try (Stream<Path> content = Files.list(root)) {
             boolean restored = isRestored(root);
             boolean shared = hasSharedObjects(root);
+            List<Path> empty = emptyParts(root);
             if (content.anyMatch(path -> !path.endsWith("lock")
                     && !path.endsWith("lost+found")
+                    && !empty.contains(path)
                     && !(shared && path.endsWith("objects"))
                     && !(restored && OURS.contains(path.getFileName().toString())))) {
                 throw new UserError(
@@ -293,6 +316,8 @@ public final class DataDirectory implements AutoCloseable {
         }
         // Passing through is enough for PostgreSQL; everything else in here is 0700 by itself.
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
+        // Whoever has mounted a disk here has given it a mode of his own.
+        openDirectory(inside);
         if (canReach.test(inside)) {
             return inside;
         }
@@ -323,11 +348,25 @@ public final class DataDirectory implements AutoCloseable {
             for (Path path : content.toList()) {
                 // The marker last: until then the directory is known as ours.
                 if (!path.endsWith(kept) && !path.endsWith(MARKER)) {
-                    FileTree.delete(path);
+                    deletePart(root, path);
                 }
             }
         }
         Files.deleteIfExists(root.resolve(MARKER));
+    }
+
+    /** Where a disk is mounted the directory itself cannot go. */
+    private static void deletePart(Path root, Path part) throws IOException {
+        if (!Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS)
+                || Files.getFileStore(part).equals(Files.getFileStore(root))) {
+            FileTree.delete(part);
+            return;
+        }
+        try (Stream<Path> content = Files.list(part)) {
+            for (Path path : content.filter(one -> !one.endsWith("lost+found")).toList()) {
+                FileTree.delete(path);
+            }
+        }
     }
 
     private static void closeQuietly(FileChannel channel) {

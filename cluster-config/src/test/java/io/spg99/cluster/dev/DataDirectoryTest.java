@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.input.UserError;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +33,43 @@ class DataDirectoryTest {
             assertEquals(data, opened.root());
             assertEquals(shared, Files.readSymbolicLink(data.resolve("objects")));
         }
+    }
+
+    @Test
+    void givenEmptyDisksForItsParts_whenOpened_thenItIsUsed() throws IOException {
+        Path data = data();
+        Files.createDirectories(data.resolve("postgres/lost+found"));
+        Files.createDirectory(data.resolve("safekeepers"));
+        Files.createDirectory(data.resolve("logs"));
+        try (DataDirectory opened = DataDirectory.open(DataDirectory.lock(data), false)) {
+            assertEquals(data, opened.root());
+        }
+    }
+
+    @Test
+    void givenADiskForPostgresThatIsClosedToItsUser_thenItIsOpenedAndUsed() throws IOException {
+        Path data = data();
+        Path disk = Files.createDirectories(data.resolve("postgres/lost+found")).getParent();
+        Files.setPosixFilePermissions(disk, PosixFilePermissions.fromString("rwx------"));
+        try (DataDirectory opened = DataDirectory.open(DataDirectory.lock(data), false)) {
+            assertEquals(disk, opened.placeForPostgres(DataDirectoryTest::isOpenToOthers));
+        }
+    }
+
+    private static boolean isOpenToOthers(Path place) {
+        try {
+            return Files.getPosixFilePermissions(place).contains(PosixFilePermission.OTHERS_EXECUTE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void givenSomebodysFilesUnderTheNameOfAPart_whenLocked_thenItIsRefused() throws IOException {
+        Path data = data();
+        Files.writeString(Files.createDirectory(data.resolve("postgres")).resolve("PG_VERSION"), "16");
+        UserError refused = assertThrows(UserError.class, () -> DataDirectory.lock(data));
+        assertTrue(String.valueOf(refused.getMessage()).contains("not SPG99's"), refused::toString);
     }
 
     @Test

@@ -3,11 +3,10 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -97,7 +96,7 @@ class DevOptionsIT {
     /** In a mount namespace of the program's own, which ends with it. */
     @Test
     void givenDisksMountedForItsParts_whenStartedWithReset_thenDatabasesWork() throws Exception {
-        assumeTrue(Program.succeeds("unshare", "--mount", "true"), "no right to mount");
+        SmallDisk.assumePossible();
         Path data = directory.resolve("data");
         String mount = """
                 for part in postgres safekeepers logs; do

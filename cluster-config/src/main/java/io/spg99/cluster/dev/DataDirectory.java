@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -192,25 +191,25 @@ public final class DataDirectory implements AutoCloseable {
     /** Whether object storage that all nodes share was put there before the first start. */
     private static boolean hasSharedObjects(Path root) throws IOException {
         Path objects = root.resolve("objects");
-        return Files.exists(objects)
-                && (Files.isSymbolicLink(objects)
-                        || !Files.getFileStore(objects).equals(Files.getFileStore(root)));
+        return Files.exists(objects) && (Files.isSymbolicLink(objects) || isOnAnotherDisk(root, objects));
     }
 
-    /** Those of {@link #MOUNTED} that are there, and hold no more than a new file system does. */
-    private static List<Path> emptyParts(Path root) throws IOException {
-        List<Path> empty = new ArrayList<>();
-        for (String name : MOUNTED) {
-            Path part = root.resolve(name);
-            if (Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS)) {
-                try (Stream<Path> content = Files.list(part)) {
-                    if (content.allMatch(path -> path.endsWith("lost+found"))) {
-                        empty.add(part);
-                    }
-                }
-            }
+    private static boolean isOnAnotherDisk(Path root, Path part) throws IOException {
+        return !Files.getFileStore(part).equals(Files.getFileStore(root));
+    }
+
+    /** Without what a new file system has. */
+    private static List<Path> contentOf(Path directory) throws IOException {
+        try (Stream<Path> content = Files.list(directory)) {
+            return content.filter(path -> !path.endsWith("lost+found")).toList();
         }
-        return empty;
+    }
+
+    /** One of {@link #MOUNTED} with nothing in it. */
+    private static boolean isEmptyPart(Path path) throws IOException {
+        return MOUNTED.contains(path.getFileName().toString())
+                && Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+                && contentOf(path).isEmpty();
     }
 
     private static void refuseForeign(Path root) throws IOException {
@@ -220,15 +219,13 @@ public final class DataDirectory implements AutoCloseable {
         if (!Files.isDirectory(root) || Files.exists(root.resolve(MARKER))) {
             return;
         }
-        try (Stream<Path> content = Files.list(root)) {
-            boolean restored = isRestored(root);
-            boolean shared = hasSharedObjects(root);
-            List<Path> empty = emptyParts(root);
-            if (content.anyMatch(path -> !path.endsWith("lock")
-                    && !path.endsWith("lost+found")
-                    && !empty.contains(path)
+        boolean restored = isRestored(root);
+        boolean shared = hasSharedObjects(root);
+        for (Path path : contentOf(root)) {
+            if (!path.endsWith("lock")
                     && !(shared && path.endsWith("objects"))
-                    && !(restored && OURS.contains(path.getFileName().toString())))) {
+                    && !(restored && OURS.contains(path.getFileName().toString()))
+                    && !isEmptyPart(path)) {
                 throw new UserError(
                         "%s holds files that are not SPG99's: choose an empty or new directory with --data DIR"
                                 .formatted(root));
@@ -357,15 +354,9 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Where a disk is mounted the directory itself cannot go. */
     private static void deletePart(Path root, Path part) throws IOException {
-        if (!Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS)
-                || Files.getFileStore(part).equals(Files.getFileStore(root))) {
-            FileTree.delete(part);
-            return;
-        }
-        try (Stream<Path> content = Files.list(part)) {
-            for (Path path : content.filter(one -> !one.endsWith("lost+found")).toList()) {
-                FileTree.delete(path);
-            }
+        boolean mounted = Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS) && isOnAnotherDisk(root, part);
+        for (Path path : mounted ? contentOf(part) : List.of(part)) {
+            FileTree.delete(path);
         }
     }
 

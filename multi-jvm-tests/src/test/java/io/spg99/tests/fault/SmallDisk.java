@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * A file system of a process's own over its directory, seen by nobody else and gone when that process and its children end: nothing is left
  * mounted, whatever happens to the test. The process's log is elsewhere, as it must go on.
  */
-final class SmallDisk {
+public final class SmallDisk {
 
     private static final String MOUNT =
             "mount -t tmpfs -o \"size=$3,mode=711\" tmpfs \"$1\" && mkdir \"$1/logs\" && mount --bind \"$2\" \"$1/logs\""
@@ -27,7 +27,7 @@ final class SmallDisk {
     private SmallDisk() {}
 
     /** Skips the test where nobody may mount. */
-    static void assumePossible() {
+    public static void assumePossible() {
         assumeTrue(
                 Program.succeeds("unshare", "--mount", "mount", "-t", "tmpfs", "tmpfs", "/mnt"),
                 "no right to mount: a small disk cannot be made");

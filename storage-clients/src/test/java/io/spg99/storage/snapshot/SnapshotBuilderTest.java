@@ -225,8 +225,7 @@ class SnapshotBuilderTest {
             }
             byte[] changed = bytes.clone();
             changed[bit / 8] ^= (byte) (1 << bit % 8);
-            objects.delete(key);
-            objects.putIfAbsent(key, changed);
+            replace(key, changed);
             CorruptSnapshotException e = assertThrows(
                     CorruptSnapshotException.class,
                     () -> new SnapshotReader(store, manifest, image)
@@ -241,8 +240,7 @@ class SnapshotBuilderTest {
         Layer layer = manifest.layers().getFirst();
         String key = store.layerKey(layer.name());
         byte[] bytes = objects.read(key, 0, (int) layer.bytes());
-        objects.delete(key);
-        objects.putIfAbsent(key, Arrays.copyOf(bytes, bytes.length - 1));
+        replace(key, Arrays.copyOf(bytes, bytes.length - 1));
         SnapshotFile file = manifest.file("base/16384/16385").orElseThrow();
 
         assertThrows(
@@ -390,8 +388,7 @@ class SnapshotBuilderTest {
         String key = store.layerKey(layer.name());
         byte[] stored = objects.read(key, 0, (int) layer.bytes());
         stored[stored.length / 2] ^= 1;
-        objects.delete(key);
-        objects.putIfAbsent(key, stored);
+        replace(key, stored);
         SnapshotReader reader = new SnapshotReader(store, manifest, image);
         RelationFile table = RelationFile.parse("base/5/16385").orElseThrow();
         List<BlockRange> around = List.of(new BlockRange(table, 7, 1), new BlockRange(table, 16, 1));
@@ -526,10 +523,14 @@ class SnapshotBuilderTest {
         assertEquals(1, objects.list(store.layers()).size());
     }
 
+    private void replace(String key, byte[] content) throws IOException {
+        objects.delete(key);
+        objects.putIfAbsent(key, content);
+    }
+
     private void damage(String prefix, Manifest manifest) throws IOException {
         String key = prefix + SnapshotStore.name(manifest);
-        objects.delete(key);
-        objects.putIfAbsent(key, new byte[] {1, 2, 3});
+        replace(key, new byte[] {1, 2, 3});
     }
 
     @Test

@@ -26,11 +26,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class WakesIT {
 
     /** Each once took a segment of 4 MB on each Safekeeper. */
-    private static final int WAKES = Boolean.getBoolean("spg99.long") ? 1000 : 12;
+    private static final int WAKES = Boolean.getBoolean("spg99.long") ? 1000 : 15;
 
     private static final long SEGMENT_KILOBYTES = 4096;
-
-    private static final int WARM_UP = 3;
 
     /** Snapshots come seconds after a stop, and with them the end of what lies before. */
     private static final Duration SETTLED_LIMIT = Duration.ofSeconds(60);
@@ -44,15 +42,11 @@ class WakesIT {
     }
 
     @Test
-    void givenADatabase_whenItHasSleptAndWokenOften_thenNoSafekeeperHasASegmentMoreThanBefore() throws Exception {
+    void givenADatabase_whenItHasSleptAndWokenOften_thenEachSafekeeperHasLessThanASegmentOfIt() throws Exception {
         assertEquals(
                 201, api.post("/v2/tenants/demo/dbs", "{\"name\":\"sleeper\"}").status());
         Path timelines = dev.data().resolve("safekeepers");
         String timeline = api.database("demo", "sleeper").path("timeline_id").asText();
-        for (int i = 0; i < WARM_UP; i++) {
-            wakeAndStop();
-        }
-        Map<String, Long> before = settled(timelines, timeline, Long.MAX_VALUE, Map.of());
 
         Instant begin = Instant.now();
         for (int i = 0; i < WAKES; i++) {
@@ -60,13 +54,12 @@ class WakesIT {
         }
         Duration took = Duration.between(begin, Instant.now());
 
-        Map<String, Long> after = settled(timelines, timeline, SEGMENT_KILOBYTES, before);
+        Map<String, Long> after = settled(timelines, timeline);
         System.out.printf(
                 Locale.ROOT,
-                "[figures] %d wakes, %d ms each with their stops; kB on the Safekeepers' disks before %s, after %s%n",
+                "[figures] %d wakes, %d ms each with their stops; kB on the Safekeepers' disks %s%n",
                 WAKES,
                 took.toMillis() / WAKES,
-                before,
                 after);
         assertTrue(
                 api.database("demo", "sleeper").path("generation").asInt() > WAKES, "each was a generation of its own");
@@ -80,10 +73,10 @@ class WakesIT {
         api.stop("demo", "sleeper");
     }
 
-    /** What each Safekeeper has of the timeline, once that is at most so much more than before. */
-    private static Map<String, Long> settled(Path safekeepers, String timeline, long more, Map<String, Long> before) {
+    /** What each Safekeeper has of the timeline, once that is less than a single file that was not cut. */
+    private static Map<String, Long> settled(Path safekeepers, String timeline) {
         Map<String, Long> sizes = new TreeMap<>();
-        Awaitility.await("at most " + more + " kB more than " + before)
+        Awaitility.await("less than a segment")
                 .atMost(SETTLED_LIMIT)
                 .pollInterval(Duration.ofMillis(500))
                 // Files that go while they are counted.
@@ -92,7 +85,7 @@ class WakesIT {
                     for (String id : List.of("sk1", "sk2", "sk3")) {
                         long size = kilobytes(safekeepers.resolve(id).resolve("timelines/" + timeline));
                         sizes.put(id, size);
-                        assertTrue(size - before.getOrDefault(id, 0L) <= more, id + " has " + size + " kB");
+                        assertTrue(size < SEGMENT_KILOBYTES, id + " has " + size + " kB");
                     }
                 });
         return sizes;

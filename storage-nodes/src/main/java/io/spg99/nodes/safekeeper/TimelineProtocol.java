@@ -510,6 +510,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         Establishing job = new Establishing(
                 establish.generation(), establish.end(), fetch, new ArrayList<>(List.of(establish.replyTo())));
         establishing = job;
+        // The time that began with the promise may be over, and no other promise may come for months.
+        tidySoon();
         WalHistory history = establish.history();
         int generation = establish.generation();
         world.threads().start("spg99-" + id + "-fetch-" + timeline, () -> {

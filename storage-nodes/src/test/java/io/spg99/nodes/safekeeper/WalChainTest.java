@@ -418,6 +418,52 @@ class WalChainTest {
     }
 
     @Test
+    void givenASafekeeperThatHasGivenBackRoom_whenItFetchesWhatItMissed_thenThatTakesNoWholeSegmentEither()
+            throws Exception {
+        TestPostgres.Generation followed = run(quorum, 2);
+        awaitCaughtUp(SK3, flushed(followed));
+        safekeepers.stop(SK3);
+        followed.stop();
+        run(quorum, 3).stop();
+        safekeepers.start(SK3);
+        TestProbe<SafekeeperReply> owner = safekeepers.kit().createTestProbe(SafekeeperReply.class);
+        long token = 7;
+        SafekeeperCommand promise = new SafekeeperCommand.Promise(base.timeline(), 4, token, false, owner.getRef());
+        safekeepers.ref(SK1).tell(promise);
+        SafekeeperReply.Promised ahead =
+                owner.expectMessageClass(SafekeeperReply.Promised.class, TestSafekeepers.PATIENCE);
+        safekeepers.ref(SK3).tell(promise);
+        owner.expectMessageClass(SafekeeperReply.Promised.class, TestSafekeepers.PATIENCE);
+        awaitCut(SK3, 2, ahead.flushed());
+
+        safekeepers
+                .ref(SK3)
+                .tell(new SafekeeperCommand.Establish(
+                        base.timeline(),
+                        4,
+                        token,
+                        ahead.history(),
+                        ahead.flushed(),
+                        ahead.horizon(),
+                        List.of(ahead.source()),
+                        true,
+                        owner.getRef()));
+
+        owner.expectMessageClass(SafekeeperReply.Established.class, TestSafekeepers.PATIENCE);
+        awaitCut(SK3, 3, ahead.flushed());
+    }
+
+    /** Until that generation's file of the segment with that position is shorter than a segment. */
+    private void awaitCut(SafekeeperId id, int generation, Lsn within) {
+        int size = base.segmentSize();
+        Path file = safekeepers
+                .directory(id)
+                .resolve("timelines/" + base.timeline())
+                .resolve(WalSegmentName.of(generation, within.segment(size), size));
+        Awaitility.await(file + " is cut").atMost(TestSafekeepers.PATIENCE).until(() -> Files.size(file) < size);
+    }
+
+    @Test
     void givenALostDisk_whenFollowing_thenItIsRestoredFromItsPeersAndVotesAgain() throws Exception {
         TestPostgres.Generation writer = run(quorum, 2);
         execute(writer, "CREATE TABLE t (id int)", "INSERT INTO t SELECT generate_series(1, 1000)");

@@ -187,6 +187,7 @@ class HandoffIT {
                 new Death("PREPARING", "candidate"),
                 new Death("PREPARING", "writer"),
                 new Death("STARTING_NEW", "candidate"),
+                new Death("SWITCHING", "candidate"),
                 new Death("STOPPING_OLD", "nobody"));
         Stream<Death> all = Stream.concat(
                 Stream.of("PREPARING", "FREEZING", "DRAINING", "STOPPING_OLD", "STARTING_NEW", "SWITCHING", "COOLDOWN")
@@ -232,6 +233,9 @@ class HandoffIT {
             states.await(death.state());
             kill(platform, death.victim(), writer, candidate);
             System.out.println("[figures] " + death + " hit " + states.latest());
+            if (death.victim().equals("platform")) {
+                platform.startDev();
+            }
             if (!death.victim().equals("nobody")) {
                 for (long pid : frozen) {
                     ProcessSignal.CONT.send(pid);
@@ -257,10 +261,7 @@ class HandoffIT {
             case "writer" -> ProcessSignal.KILL.send(writer);
             case "candidate" -> ProcessSignal.KILL.send(candidate);
             case "safekeeper" -> platform.kill("sk1");
-            case "platform" -> {
-                platform.killDev();
-                platform.startDev();
-            }
+            case "platform" -> platform.killDev();
             case "nobody" -> {}
             default -> throw new IllegalArgumentException(victim);
         }

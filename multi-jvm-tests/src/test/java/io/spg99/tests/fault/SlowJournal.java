@@ -31,8 +31,9 @@ final class SlowJournal implements AutoCloseable {
 
     /** Until this is closed. */
     void slowDown(String databaseId, String event) throws IOException, SQLException {
+        // The role's name is that of the extension's schema too, which comes first in its path and takes nothing new.
         execute(
-                "CREATE FUNCTION wait_a_moment() RETURNS trigger LANGUAGE plpgsql AS" + " 'BEGIN PERFORM pg_sleep("
+                "CREATE FUNCTION public.wait_a_moment() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep("
                         + DELAY_SECONDS + "); RETURN NEW; END'",
                 "CREATE TRIGGER slow BEFORE INSERT ON event_journal FOR EACH ROW WHEN (NEW.persistence_id = 'Database|"
                         + databaseId + "' AND NEW.event_ser_manifest LIKE '%" + event

@@ -1,7 +1,6 @@
 package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
@@ -125,24 +124,36 @@ class RedoWorkerTest {
 
     @Test
     void givenRedoThatTakesLongerThanItMay_whenTriedAgain_thenItMayTakeLongerUntilItIsDone() throws Exception {
-        TestTimelines.Timeline timeline = timelines.timeline();
-        timeline.start();
-        try (Connection connection = timeline.connect()) {
-            Workload.create(connection);
-        }
-        timeline.stop();
-        RedoJob job = timeline.job(timeline.prepare());
         PageserverSettings hurried = PageserverSettings.defaults().withRedoDeadline(Duration.ofMillis(2));
         RedoWorker worker = timelines.redoWorker(timelines.objects, hurried);
 
-        IOException e = assertThrows(IOException.class, () -> worker.advance(job));
-        assertTrue(String.valueOf(e.getMessage()).contains("redo did not end in time"), e.getMessage());
+        RedoJob job = jobThatRanOutOfTime(worker);
 
         Manifest made = Awaitility.await("a snapshot")
                 .atMost(TestTimelines.PATIENCE.multipliedBy(2))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> worker.advance(job).newest().orElseThrow(), snapshot -> true);
         assertEquals(job.end(), made.end());
+    }
+
+    /** A worker that is itself held up until redo has ended takes what that made, however late: such a run shows nothing. */
+    private RedoJob jobThatRanOutOfTime(RedoWorker worker) throws Exception {
+        for (int attempt = 0; attempt < 3; attempt++) {
+            TestTimelines.Timeline timeline = timelines.timeline();
+            timeline.start();
+            try (Connection connection = timeline.connect()) {
+                Workload.create(connection);
+            }
+            timeline.stop();
+            RedoJob job = timeline.job(timeline.prepare());
+            try {
+                worker.advance(job);
+            } catch (IOException e) {
+                assertTrue(String.valueOf(e.getMessage()).contains("redo did not end in time"), e.getMessage());
+                return job;
+            }
+        }
+        throw new AssertionError("no redo ran out of time");
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
@@ -124,36 +125,24 @@ class RedoWorkerTest {
 
     @Test
     void givenRedoThatTakesLongerThanItMay_whenTriedAgain_thenItMayTakeLongerUntilItIsDone() throws Exception {
-        PageserverSettings hurried = PageserverSettings.defaults().withRedoDeadline(Duration.ofMillis(2));
-        RedoWorker worker = timelines.redoWorker(timelines.objects, hurried);
+        TestTimelines.Timeline timeline = timelines.timeline();
+        RedoJob job = timeline.job(firstGeneration(timeline));
+        HangingPostgres postgres = new HangingPostgres(timelines.binaries, timelines.root.resolve("hanging"));
+        PageserverSettings hurried = PageserverSettings.defaults().withRedoDeadline(Duration.ofMillis(50));
+        RedoWorker worker = timelines.redoWorker(postgres.binaries(), hurried);
 
-        RedoJob job = jobThatRanOutOfTime(worker);
+        for (String deadline : List.of("PT0.05S", "PT0.1S")) {
+            String said = String.valueOf(
+                    assertThrows(IOException.class, () -> worker.advance(job)).getMessage());
+            assertTrue(said.contains("redo did not end in time") && said.contains("deadline=" + deadline), said);
+        }
 
+        postgres.mend();
         Manifest made = Awaitility.await("a snapshot")
                 .atMost(TestTimelines.PATIENCE.multipliedBy(2))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> worker.advance(job).newest().orElseThrow(), snapshot -> true);
         assertEquals(job.end(), made.end());
-    }
-
-    /** A worker that is itself held up until redo has ended takes what that made, however late: such a run shows nothing. */
-    private RedoJob jobThatRanOutOfTime(RedoWorker worker) throws Exception {
-        for (int attempt = 0; attempt < 3; attempt++) {
-            TestTimelines.Timeline timeline = timelines.timeline();
-            timeline.start();
-            try (Connection connection = timeline.connect()) {
-                Workload.create(connection);
-            }
-            timeline.stop();
-            RedoJob job = timeline.job(timeline.prepare());
-            try {
-                worker.advance(job);
-            } catch (IOException e) {
-                assertTrue(String.valueOf(e.getMessage()).contains("redo did not end in time"), e.getMessage());
-                return job;
-            }
-        }
-        throw new AssertionError("no redo ran out of time");
     }
 
     /**
@@ -474,15 +463,20 @@ class RedoWorkerTest {
         }
     }
 
-    /** A snapshot of the first generation; the second has ended, too. */
-    private static RedoJob twoGenerations(TestTimelines.Timeline timeline) throws Exception {
+    /** One that has written and stopped. */
+    private static QuorumReply.Prepared firstGeneration(TestTimelines.Timeline timeline) throws Exception {
         timeline.start();
         try (Connection connection = timeline.connect()) {
             Workload.create(connection);
             new Workload(2).change(connection, 0);
         }
         timeline.stop();
-        QuorumReply.Prepared prepared = timeline.prepare();
+        return timeline.prepare();
+    }
+
+    /** A snapshot of the first generation; the second has ended, too. */
+    private static RedoJob twoGenerations(TestTimelines.Timeline timeline) throws Exception {
+        QuorumReply.Prepared prepared = firstGeneration(timeline);
         assertTrue(timelines
                 .redoWorker(timelines.objects)
                 .advance(timeline.job(prepared))

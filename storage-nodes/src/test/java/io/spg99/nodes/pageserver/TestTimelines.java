@@ -138,24 +138,28 @@ final class TestTimelines implements AutoCloseable {
     }
 
     RedoWorker redoWorker(ObjectStore store) throws IOException {
-        return redoWorker(store, PageserverSettings.defaults());
+        return redoWorker(store, ReadThroughLibrary.install(root.resolve("native")));
     }
 
-    RedoWorker redoWorker(ObjectStore store, PageserverSettings settings) throws IOException {
-        return redoWorker(store, settings, ReadThroughLibrary.install(root.resolve("native")));
+    RedoWorker redoWorker(PostgresBinaries postgres, PageserverSettings settings) throws IOException {
+        return redoWorker(postgres, objects, settings, ReadThroughLibrary.install(root.resolve("native")));
     }
 
     RedoWorker redoWorker(ObjectStore store, Optional<ReadThroughLibrary> library) throws IOException {
-        return redoWorker(store, PageserverSettings.defaults(), library);
+        return redoWorker(binaries, store, PageserverSettings.defaults(), library);
     }
 
-    private RedoWorker redoWorker(ObjectStore store, PageserverSettings settings, Optional<ReadThroughLibrary> library)
+    private RedoWorker redoWorker(
+            PostgresBinaries postgres,
+            ObjectStore store,
+            PageserverSettings settings,
+            Optional<ReadThroughLibrary> library)
             throws IOException {
         Path directory = root.resolve("redo");
         Files.createDirectories(directory);
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         return RedoWorker.open(
-                binaries, user, baseFiles(), store, pageserver, library, directory, settings, Clock.systemUTC());
+                postgres, user, baseFiles(), store, pageserver, library, directory, settings, Clock.systemUTC());
     }
 
     Timeline timeline() throws IOException {

@@ -1,0 +1,39 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+
+/** A server that never gets to its work, so that a deadline passes on a machine of any speed; the real one once it is mended. */
+final class HangingPostgres {
+
+    private final PostgresBinaries real;
+    private final Path program;
+
+    /** @param directory is made, and gets the program */
+    HangingPostgres(PostgresBinaries real, Path directory) throws IOException {
+        this.real = real;
+        this.program = FileTree.makeOpen(directory).resolve("postgres");
+        write("exec sleep 60");
+    }
+
+    PostgresBinaries binaries() {
+        PostgresBinaries.Layout layout = new PostgresBinaries.Layout(
+                String.valueOf(program.getParent()),
+                real.layout().libraries(),
+                real.layout().shared());
+        return new PostgresBinaries(real.home(), real.version(), layout);
+    }
+
+    void mend() throws IOException {
+        write("exec '" + real.program("postgres") + "' \"$@\"");
+    }
+
+    private void write(String command) throws IOException {
+        Files.writeString(program, "#!/bin/sh\n" + command + "\n");
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+}

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.Programs;
+import io.spg99.tests.fault.Rounds;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class WakesIT {
 
     /** Each once took a segment of 4 MB on each Safekeeper. */
-    private static final int WAKES = Boolean.getBoolean("spg99.long") ? 1000 : 15;
+    private static final int WAKES = Rounds.of(15, 1000);
 
     private static final long SEGMENT_KILOBYTES = 4096;
 

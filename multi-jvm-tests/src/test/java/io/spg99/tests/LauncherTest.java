@@ -11,8 +11,10 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -170,6 +172,22 @@ class LauncherTest {
         assertRunBy(21, run("dev"));
         environment.put("SPG99_JAVA_HOME", jdk("somewhere/java-18", 18).toString());
         assertRunBy(22, run("dev"));
+    }
+
+    @Test
+    void givenABuiltClone_whenOnlyTheLauncherIsNew_thenItsOptionsAreUsedWithoutABuild() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+        assertRunBy(25, run("dev"));
+        Path dist = machine.resolve("clone/multi-jvm-tests/target/dist");
+        program(launcher, Files.readString(launcher).replace("-Xmx1g", "-Xmx2g"));
+        // The clock of files may not have ticked since.
+        Instant built = Files.getLastModifiedTime(dist.resolve("built")).toInstant();
+        Files.setLastModifiedTime(launcher, FileTime.from(built.plusMillis(1)));
+
+        assertRunBy(25, run("dev"));
+
+        assertTrue(Files.readAllLines(dist.resolve("jvm.options")).contains("-Xmx2g"));
+        assertEquals(1, Files.readAllLines(log("mvn")).size());
     }
 
     /** The names of its logs are not those of JDK 25, and a wrong name ends a JVM. */

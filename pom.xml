@@ -12,14 +12,22 @@
   <description>Serverless PostgreSQL on stock PostgreSQL 17</description>
 
   <modules>
+    <module>postgres-runtime</module>
+    <module>test-support</module>
     <module>storage-clients</module>
+    <module>storage-snapshots</module>
     <module>compute-actors</module>
     <module>storage-nodes</module>
+    <module>pg-wire</module>
     <module>gateway-actors</module>
-    <module>console</module>
     <module>lifecycle-actors</module>
+    <module>console</module>
+    <module>control-api</module>
     <module>cluster-config</module>
     <module>client</module>
+    <module>simulation</module>
+    <module>benchmarks</module>
+    <module>distribution</module>
     <module>multi-jvm-tests</module>
   </modules>
 
@@ -30,9 +38,7 @@
     <maven.compiler.release>21</maven.compiler.release>
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
-    <pekko-discovery.version>1.2.1</pekko-discovery.version>
     <pekko-http.version>1.3.0</pekko-http.version>
-    <pekko-management.version>1.1.1</pekko-management.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <postgres-binaries.version>17.11.0</postgres-binaries.version>
     <spotless.version>3.11.0</spotless.version>
@@ -180,11 +186,6 @@
       </dependency>
       <dependency>
         <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-discovery_${scala.binary}</artifactId>
-        <version>${pekko-discovery.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-http_${scala.binary}</artifactId>
         <version>${pekko-http.version}</version>
       </dependency>
@@ -200,11 +201,6 @@
       </dependency>
       <dependency>
         <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-http-spray-json_${scala.binary}</artifactId>
-        <version>${pekko-http.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-http-testkit_${scala.binary}</artifactId>
         <version>${pekko-http.version}</version>
       </dependency>
@@ -212,16 +208,6 @@
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-parsing_${scala.binary}</artifactId>
         <version>${pekko-http.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-management_${scala.binary}</artifactId>
-        <version>${pekko-management.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.pekko</groupId>
-        <artifactId>pekko-management-cluster-http_${scala.binary}</artifactId>
-        <version>${pekko-management.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.pekko</groupId>
@@ -370,12 +356,22 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
+        <artifactId>postgres-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>test-support</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
         <artifactId>storage-clients</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
-        <artifactId>storage-nodes</artifactId>
+        <artifactId>storage-snapshots</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -385,12 +381,17 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
-        <artifactId>gateway-actors</artifactId>
+        <artifactId>storage-nodes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
-        <artifactId>console</artifactId>
+        <artifactId>pg-wire</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>gateway-actors</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -400,8 +401,39 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
+        <artifactId>console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>control-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
         <artifactId>cluster-config</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>simulation</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>benchmarks</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>distribution</artifactId>
+        <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -65,6 +65,10 @@
       <artifactId>lifecycle-actors</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>control-api</artifactId>
+    </dependency>
+    <dependency>
       <!-- Annotations in PgJDBC's class files: the compiler warns where it cannot find them. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>

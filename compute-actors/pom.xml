@@ -25,6 +25,10 @@
       <artifactId>storage-clients</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>storage-snapshots</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

@@ -9,9 +9,13 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>gateway-actors</artifactId>
-  <description>Gateway: wire protocol, TLS, SCRAM, leases</description>
+  <description>Gateway: TLS, SCRAM, transaction pooling, leases</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>pg-wire</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-typed_${scala.binary}</artifactId>

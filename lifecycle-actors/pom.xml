@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>lifecycle-actors</artifactId>
-  <description>Control plane: the Database actor, catalog, HTTP API v2</description>
+  <description>The Database actor, its lifecycle and the autoscaler</description>
 
   <dependencies>
     <dependency>
@@ -33,18 +33,6 @@
       <artifactId>pekko-serialization-jackson_${scala.binary}</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-stream-typed_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-http_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-http-jackson_${scala.binary}</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>storage-clients</artifactId>
     </dependency>
@@ -55,20 +43,6 @@
     <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>gateway-actors</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Files only, served by the HTTP API. -->
-      <groupId>io.spg99</groupId>
-      <artifactId>console</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.zaxxer</groupId>
-      <artifactId>HikariCP</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -93,19 +67,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-http-testkit_${scala.binary}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>net.jqwik</groupId>
       <artifactId>jqwik</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Unpacks the PostgreSQL that the catalog's tests run on. -->
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-compress</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

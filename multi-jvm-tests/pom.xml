@@ -9,25 +9,14 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>multi-jvm-tests</artifactId>
-  <description>Tests and benchmarks over real JVMs and real PostgreSQL</description>
-
-  <properties>
-    <spg99.long>false</spg99.long>
-    <packages.skip>false</packages.skip>
-  </properties>
+  <description>Tests of whole platforms, over real JVMs and real PostgreSQL</description>
 
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
-      <artifactId>cluster-config</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
+      <artifactId>distribution</artifactId>
+      <type>pom</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <!-- For the script in it, axe.min.js, which looks for what keeps people from using a page. -->
@@ -73,64 +62,27 @@
     </dependency>
   </dependencies>
 
+  <properties>
+    <spg99.long>false</spg99.long>
+  </properties>
+
   <build>
     <plugins>
       <plugin>
-        <!-- What the launcher runs: every jar in one directory. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>dist</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
-          </execution>
-        </executions>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <compilerArgs combine.children="append">
+            <!-- The class path names the directory of main classes, and this module has none. -->
+            <arg>-Xlint:-path</arg>
+          </compilerArgs>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
-        </configuration>
-      </plugin>
-      <plugin>
-        <!-- After that: the packages, of the same jars. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>packages</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <skip>${packages.skip}</skip>
-              <executable>sh</executable>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}/package/build.sh</argument>
-                <argument>${project.version}</argument>
-                <argument>${project.build.outputTimestamp}</argument>
-                <argument>${project.build.directory}/packages</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- The simulation computes, so the better compiler is worth its time. -->
-          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4</argLine>
+          <skipIfEmpty>true</skipIfEmpty>
         </configuration>
       </plugin>
       <plugin>
@@ -139,7 +91,7 @@
         <configuration>
           <systemPropertyVariables>
             <spg99.long>${spg99.long}</spg99.long>
-            <spg99.packages>${project.build.directory}/packages</spg99.packages>
+            <spg99.packages>${maven.multiModuleProjectDirectory}/distribution/target/packages</spg99.packages>
             <spg99.node.logs>${project.build.directory}/nodes</spg99.node.logs>
           </systemPropertyVariables>
         </configuration>
@@ -149,29 +101,24 @@
 
   <profiles>
     <profile>
-      <!-- mvn -Pimage package: a container image as well. It takes a JDK apart and copies from this machine. -->
-      <id>image</id>
+      <!-- A build of b19ab32c leaves classes here that would hide those of benchmarks and simulation. -->
+      <id>clean-earlier-layout</id>
+      <activation>
+        <file>
+          <exists>${basedir}/target/dist</exists>
+        </file>
+      </activation>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
             <executions>
               <execution>
-                <id>image</id>
-                <phase>package</phase>
+                <phase>initialize</phase>
                 <goals>
-                  <goal>exec</goal>
+                  <goal>clean</goal>
                 </goals>
-                <configuration>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>${maven.multiModuleProjectDirectory}/package/image/build.sh</argument>
-                    <argument>${project.version}</argument>
-                    <argument>${project.build.outputTimestamp}</argument>
-                    <argument>${project.build.directory}/packages</argument>
-                  </arguments>
-                </configuration>
               </execution>
             </executions>
           </plugin>

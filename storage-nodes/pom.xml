@@ -25,6 +25,10 @@
       <artifactId>storage-clients</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>storage-snapshots</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>

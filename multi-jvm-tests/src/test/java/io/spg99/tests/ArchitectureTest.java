@@ -1,74 +1,114 @@
 package io.spg99.tests;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.List;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
-/** Who may know whom (docs/ARCHITECTURE.md), and what an actor may not do. */
+/** Checks which module holds which package, the direction of dependencies, and what an actor may not do. */
 @AnalyzeClasses(packages = "io.spg99", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
 
-    @ArchTest
-    static final ArchRule modules_know_only_whom_the_design_lets_them_know = layeredArchitecture()
-            .consideringOnlyDependenciesInLayers()
-            .layer("storage-clients")
-            .definedBy("io.spg99.storage..")
-            .layer("storage-nodes")
-            .definedBy("io.spg99.nodes..")
-            .layer("compute-actors")
-            .definedBy("io.spg99.compute..")
-            .layer("gateway-actors")
-            .definedBy("io.spg99.gateway..")
-            .layer("lifecycle-actors")
-            .definedBy("io.spg99.lifecycle..")
-            .layer("cluster-config")
-            .definedBy("io.spg99.cluster..")
-            .layer("multi-jvm-tests")
-            .definedBy("io.spg99.tests..", "io.spg99.bench..", "io.spg99.verify..")
-            .whereLayer("storage-clients")
-            .mayNotAccessAnyLayer()
-            .whereLayer("storage-nodes")
-            .mayOnlyAccessLayers("storage-clients")
-            .whereLayer("compute-actors")
-            .mayOnlyAccessLayers("storage-clients")
-            .whereLayer("gateway-actors")
-            .mayNotAccessAnyLayer()
-            .whereLayer("lifecycle-actors")
-            .mayOnlyAccessLayers("compute-actors", "gateway-actors", "storage-clients")
-            .whereLayer("cluster-config")
-            .mayOnlyAccessLayers(
-                    "storage-clients", "storage-nodes", "compute-actors", "gateway-actors", "lifecycle-actors")
-            .whereLayer("multi-jvm-tests")
-            .mayNotBeAccessedByAnyLayer();
+    /**
+     * @param packages below {@code io.spg99}, without their subpackages unless the name ends in two dots
+     * @param uses the modules whose classes it may use
+     */
+    private record MavenModule(String name, List<String> packages, List<String> uses) {
 
-    /** The rule above looks at nothing else. */
+        MavenModule(String name, String packages, String uses) {
+            this(name, words(packages).map("io.spg99."::concat).toList(), words(uses).toList());
+        }
+
+        private static Stream<String> words(String text) {
+            return Stream.of(text.split(" ", -1)).filter(word -> !word.isEmpty());
+        }
+
+        String[] packageNames() {
+            return packages.toArray(String[]::new);
+        }
+    }
+
+    private static final String STORAGE = "postgres-runtime storage-clients storage-snapshots";
+    private static final String ACTORS_AND_BELOW = STORAGE + " compute-actors pg-wire gateway-actors lifecycle-actors";
+    private static final String NODE = ACTORS_AND_BELOW + " storage-nodes control-api cluster-config";
+
+    private static final List<MavenModule> MODULES = List.of(
+            new MavenModule(
+                    "postgres-runtime",
+                    "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine",
+                    ""),
+            new MavenModule(
+                    "storage-clients",
+                    "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver",
+                    "postgres-runtime"),
+            new MavenModule("storage-snapshots", "storage.snapshot storage.readthrough", STORAGE),
+            new MavenModule("storage-nodes", "nodes..", STORAGE + " pg-wire"),
+            new MavenModule("compute-actors", "compute..", STORAGE),
+            new MavenModule("pg-wire", "gateway.wire", ""),
+            new MavenModule(
+                    "gateway-actors",
+                    "gateway gateway.cancel gateway.console gateway.lease gateway.login gateway.pool gateway.server"
+                            + " gateway.session",
+                    "pg-wire"),
+            new MavenModule(
+                    "lifecycle-actors",
+                    "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics",
+                    ACTORS_AND_BELOW),
+            new MavenModule("control-api", "lifecycle.http lifecycle.sql lifecycle.catalog", ACTORS_AND_BELOW),
+            new MavenModule("cluster-config", "cluster..", NODE),
+            new MavenModule("simulation", "verify", NODE),
+            new MavenModule("benchmarks", "bench tests.process", NODE),
+            new MavenModule("client", "client", ""),
+            new MavenModule("test-support", "testing", "postgres-runtime"));
+
     @ArchTest
-    static final ArchRule every_class_is_in_a_module = classes()
-            .should()
-            .resideInAnyPackage(
-                    "io.spg99.storage..",
-                    "io.spg99.nodes..",
-                    "io.spg99.compute..",
-                    "io.spg99.gateway..",
-                    "io.spg99.lifecycle..",
-                    "io.spg99.cluster..",
-                    "io.spg99.tests..",
-                    "io.spg99.bench..",
-                    "io.spg99.verify..");
+    static void modules_use_only_the_modules_that_they_may(JavaClasses all) {
+        for (MavenModule module : MODULES) {
+            String[] forbidden = MODULES.stream()
+                    .filter(other -> !other.equals(module) && !module.uses().contains(other.name()))
+                    .flatMap(other -> other.packages().stream())
+                    .toArray(String[]::new);
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(module.packageNames())
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(forbidden)
+                    .because(module.name() + " may use only " + module.uses())
+                    .allowEmptyShould(true)
+                    .check(all);
+        }
+    }
+
+    /** This also shows that the rule above covers every class, and that no package is split between two jars. */
+    @ArchTest
+    static void every_class_is_in_the_module_of_its_package(JavaClasses all) {
+        for (JavaClass type : all) {
+            String source = type.getSource().orElseThrow().getUri().toString();
+            assertTrue(
+                    MODULES.stream()
+                            .anyMatch(module -> source.contains("/" + module.name() + "/")
+                                    && resideInAnyPackage(module.packageNames()).test(type)),
+                    source);
+        }
+    }
 
     @ArchTest
     static final ArchRule packages_have_no_cycles =

@@ -30,7 +30,7 @@ import org.yaml.snakeyaml.Yaml;
 /** The files for Kubernetes, held to the description of its API: unknown fields, missing ones and wrong types are found. */
 class KubernetesTest {
 
-    private static final Path FILES = Path.of("..", "package", "kubernetes");
+    private static final Path FILES = Path.of("..", "distribution", "kubernetes");
 
     private interface Schema {
         void check(JsonElement object) throws IOException;

@@ -82,7 +82,7 @@ class LauncherTest {
         environment.put("PATH", path.toString());
         environment.put("HOME", machine.resolve("home").toString());
         environment.put("TMPDIR", machine.toString());
-        maven("mkdir -p multi-jvm-tests/target/dist/lib && : >multi-jvm-tests/target/dist/lib/a.jar");
+        maven("mkdir -p distribution/target/dist/lib && : >distribution/target/dist/lib/a.jar");
     }
 
     private static Path program(Path file, String text) throws IOException {
@@ -178,7 +178,7 @@ class LauncherTest {
     void givenABuiltClone_whenOnlyTheLauncherIsNew_thenItsOptionsAreUsedWithoutABuild() throws Exception {
         jdk("usr/lib/jvm/java-25", 25);
         assertRunBy(25, run("dev"));
-        Path dist = machine.resolve("clone/multi-jvm-tests/target/dist");
+        Path dist = machine.resolve("clone/distribution/target/dist");
         program(launcher, Files.readString(launcher).replace("-Xmx1g", "-Xmx2g"));
         // The clock of files may not have ticked since.
         Instant built = Files.getLastModifiedTime(dist.resolve("built")).toInstant();
@@ -190,12 +190,30 @@ class LauncherTest {
         assertEquals(1, Files.readAllLines(log("mvn")).size());
     }
 
+    @Test
+    void givenAPackage_whenACommandRuns_thenOnlyBenchAndVerifyHaveTheToolsOnTheirClassPath() throws Exception {
+        Path home = unpack();
+        jre("usr/lib/jvm/jre-25", 25);
+        environment.put("SPG99_TRAINING", "off");
+        String withTools = " -cp %s/lib/a.jar:%s/tools/c.jar io.spg99.cluster.cli.Main ".formatted(home, home);
+        for (String command : List.of("bench read", "verify wal", "help bench", "help verify", "bench")) {
+            assertRunBy(25, run(command.split(" ", -1)));
+            assertTrue(calls().getLast().endsWith(withTools + command), calls().getLast());
+        }
+        for (String command : List.of("dev", "node", "join", "config")) {
+            assertRunBy(25, run(command));
+            assertFalse(calls().getLast().contains(" -cp "), calls().getLast());
+        }
+        List<String> options = Files.readAllLines(machine.resolve("home/.cache/spg99" + home + "/platform/jvm.options"));
+        assertEquals('"' + home.resolve("lib/a.jar").toString() + '"', options.get(options.indexOf("-cp") + 1));
+    }
+
     /** The names of its logs are not those of JDK 25, and a wrong name ends a JVM. */
     @Test
     void givenJdk21_whenItHasLearnedFromAFirstStart_thenItIsGivenOptionsThatItKnows() throws Exception {
         jdk("usr/lib/jvm/java-21", 21);
         assertRunBy(21, run("dev"));
-        String options = Files.readString(machine.resolve("clone/multi-jvm-tests/target/dist/jvm.options"));
+        String options = Files.readString(machine.resolve("clone/distribution/target/dist/jvm.options"));
         assertTrue(options.contains("-XX:SharedArchiveFile="), options);
         assertFalse(options.contains("aot") || options.contains("AOT"), options);
     }
@@ -252,8 +270,8 @@ class LauncherTest {
                 Files.createSymbolicLink(path.resolve("second"), Path.of("..").resolve(first.getFileName()));
         assertRunBy(25, run("dev"));
         String archive =
-                clone.resolve("multi-jvm-tests/target/dist/classes.archive").toString();
-        String options = Files.readString(clone.resolve("multi-jvm-tests/target/dist/jvm.options"));
+                clone.resolve("distribution/target/dist/classes.archive").toString();
+        String options = Files.readString(clone.resolve("distribution/target/dist/jvm.options"));
         assertTrue(options.contains("\"-XX:AOTCache=" + archive + "\""), options);
     }
 
@@ -263,6 +281,7 @@ class LauncherTest {
         Files.delete(home.resolve("pom.xml"));
         Files.createFile(Files.createDirectory(home.resolve("lib")).resolve("a.jar"));
         Files.createFile(Files.createDirectory(home.resolve("client")).resolve("b.jar"));
+        Files.createFile(Files.createDirectory(home.resolve("tools")).resolve("c.jar"));
         Files.writeString(home.resolve("RELEASE"), "1.0 abc\n");
         Files.delete(path.resolve("mvn"));
         return Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("r-xr-xr-x"));
@@ -306,7 +325,7 @@ class LauncherTest {
         assertRunBy(25, run("dev"));
         awaitTrainings(cache, 2, "1.1 abd");
         try (Stream<Path> files = Files.list(home)) {
-            assertEquals(4, files.count());
+            assertEquals(5, files.count());
         }
     }
 

@@ -1,4 +1,4 @@
-/** Clients of the storage servers: WAL positions, Safekeepers and their quorum, object storage. */
+/** Clients of the storage servers: Safekeepers and their quorum, object storage. */
 @NullMarked
 package io.spg99.storage;
 

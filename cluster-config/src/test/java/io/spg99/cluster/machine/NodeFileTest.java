@@ -42,7 +42,7 @@ class NodeFileTest {
 
     @Test
     void theFileThatPackagesBringIsRight() {
-        NodeFile file = NodeFile.read(Path.of("..", "package", "node.conf"));
+        NodeFile file = NodeFile.read(Path.of("..", "distribution", "node.conf"));
         assertEquals(Set.copyOf(Role.OF_NODES), file.roles());
         // Started as it is, it would not begin a platform by mistake.
         assertFalse(file.isFirst());

@@ -1,0 +1,62 @@
+#!/bin/sh
+# Makes the packages of what Maven has built: build.sh <version> <time> <output directory>. The same input makes the same bytes: names in
+# one order, one time, no owners. Never fails the build for want of a tool.
+set -eu
+version=$1 time=$2 out=$3
+here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
+home=$(dirname -- "$here")
+name=spg99-$version
+
+case $(tar --version 2>/dev/null) in
+    *GNU*) ;;
+    *) echo "packages: not made, they need GNU tar" && exit 0 ;;
+esac
+
+for architecture in amd64 arm64v8; do
+    [ -d "$home/compute-actors/target/classes/native/$architecture" ] ||
+        echo "packages: without SPG99's own libraries for PostgreSQL on $architecture, as there was no compiler for it"
+done
+
+# Nothing is done if the packages are newer than everything in them. The Debian package is made last.
+for made in "$out"/spg99_*.deb; do
+    [ -f "$made" ] && [ -f "$out/$name.tar.gz" ] && [ ! -d "$out/stage" ] || break
+    [ -n "$(find "$here/target/dist/lib" "$here/target/dist/tools" "$home/client/target/dist/lib" "$home/docs" "$home/spg99" "$home/pom.xml" \
+        "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" -newer "$made" -print)" ] || exit 0
+done
+
+rm -rf "$out"
+mkdir -p "$out/stage/$name"
+stage=$(CDPATH='' cd -- "$out/stage" && pwd -P)
+out=$(dirname -- "$stage")
+
+# copy <directory below the package's> <file>...
+copy() {
+    mkdir -p "$stage/$name/$1"
+    target=$stage/$name/$1
+    shift
+    # Jars are big, and the same file under two names will do.
+    cp -l "$@" "$target" 2>/dev/null || cp "$@" "$target"
+}
+
+copy lib "$here"/target/dist/lib/*.jar
+copy tools "$here"/target/dist/tools/*.jar
+copy client "$home"/client/target/dist/lib/*.jar
+copy docs "$home"/docs/*
+copy . "$home/spg99" "$here/node.conf"
+copy kubernetes "$here"/kubernetes/*
+# What the launcher knows it by: a name that changes with all that the JVM could have recorded.
+digest=$(cd "$stage/$name" && { ls lib client && cat spg99 lib/*-"$version".jar client/*-"$version".jar; } | sha256sum | cut -c 1-16)
+echo "$version $digest" >"$stage/$name/RELEASE"
+
+# archive <directory> <argument>...
+archive() {
+    directory=$1
+    shift
+    tar --create --directory="$directory" --format=gnu --sort=name --mtime="$time" --owner=0 --group=0 --numeric-owner --hard-dereference \
+        --mode=u=rwX,go=rX "$@"
+}
+
+# What is big is compressed already.
+archive "$stage" "$name" | gzip --no-name --fast >"$out/$name.tar.gz"
+. "$here/debian/build.sh"
+rm -rf "$stage"

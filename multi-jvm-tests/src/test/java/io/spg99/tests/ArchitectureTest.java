@@ -16,10 +16,9 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
-import java.util.concurrent.Future;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /** Checks which module holds which package, the direction of dependencies, and what an actor may not do. */
@@ -33,7 +32,10 @@ class ArchitectureTest {
     private record MavenModule(String name, List<String> packages, List<String> uses) {
 
         MavenModule(String name, String packages, String uses) {
-            this(name, words(packages).map("io.spg99."::concat).toList(), words(uses).toList());
+            this(
+                    name,
+                    words(packages).map("io.spg99."::concat).toList(),
+                    words(uses).toList());
         }
 
         private static Stream<String> words(String text) {
@@ -76,6 +78,7 @@ class ArchitectureTest {
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),
             new MavenModule("client", "client", ""),
+            new MavenModule("test-rules", "testing.rules", ""),
             new MavenModule("test-support", "testing", "postgres-runtime"));
 
     @ArchTest
@@ -114,26 +117,29 @@ class ArchitectureTest {
     static final ArchRule packages_have_no_cycles =
             slices().matching("io.spg99.(*).(**)").should().beFreeOfCycles();
 
-    private static final DescribedPredicate<JavaClass> ACTORS = DescribedPredicate.describe(
-            "actors",
-            c -> c.isAssignableTo(AbstractBehavior.class)
-                    || c.getMethods().stream()
-                            .anyMatch(m -> m.getName().equals("create")
-                                    && m.getRawReturnType().isAssignableTo(Behavior.class)));
-
     @ArchTest
-    static final ArchRule actors_do_not_wait = noClasses()
-            .that(ACTORS)
-            .should()
-            .callMethodWhere(DescribedPredicate.describe(
-                    "wait for a future",
-                    call -> (call.getName().equals("get") || call.getName().equals("join"))
-                            && call.getTargetOwner().isAssignableTo(Future.class)))
-            .orShould()
-            .callMethod(Thread.class, "sleep", long.class)
-            .orShould()
-            .dependOnClassesThat(resideInAPackage("java.sql.."))
-            .because("an actor's dispatcher is never blocked: pipeToSelf");
+    static void actors_do_not_wait(JavaClasses all) {
+        noClasses()
+                .that(ActorCode.in(all))
+                .should()
+                .accessTargetWhere(ActorCode.WAITS)
+                .orShould()
+                .dependOnClassesThat(resideInAPackage("java.sql.."))
+                .because("an actor's dispatcher is never blocked: pipeToSelf")
+                .check(all);
+    }
+
+    /** The rule above is only as good as its choice of classes. */
+    @ArchTest
+    static void the_parts_of_actors_count_as_actors(JavaClasses all) {
+        Set<String> names = all.that(ActorCode.in(all)).stream()
+                .map(JavaClass::getSimpleName)
+                .collect(Collectors.toSet());
+        for (String part :
+                List.of("Database", "Boot", "Handoff", "QuorumProtocol", "TimelineProtocol", "ComputeGeneration")) {
+            assertTrue(names.contains(part), part);
+        }
+    }
 
     @ArchTest
     static final ArchRule actors_name_their_loggers = classes()

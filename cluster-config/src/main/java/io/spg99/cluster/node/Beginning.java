@@ -222,8 +222,8 @@ final class Beginning extends AbstractBehavior<Beginning.Message> {
         List<CompletableFuture<Voter>> answers =
                 others.stream().map(this::standing).toList();
         pipe(CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all ->
-                        new Asked(answers.stream().map(CompletableFuture::join).toList())));
+                .thenApply(all -> new Asked(
+                        answers.stream().map(CompletableFuture::resultNow).toList())));
     }
 
     private CompletableFuture<Voter> standing(String control) {

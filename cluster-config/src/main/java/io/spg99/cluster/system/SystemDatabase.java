@@ -226,7 +226,7 @@ public final class SystemDatabase {
                         .thenApply(all -> new Promised(
                                 base,
                                 answers.stream()
-                                        .mapToInt(CompletableFuture::join)
+                                        .mapToInt(CompletableFuture::resultNow)
                                         .max()
                                         .orElse(TimelineBase.CREATION))));
     }

@@ -94,7 +94,7 @@ public final class CancelRelay {
                     .map(relay -> ask(system, relay, processId, secret))
                     .toList();
             return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-                    .thenApply(all -> asked.stream().anyMatch(CompletableFuture::join));
+                    .thenApply(all -> asked.stream().anyMatch(CompletableFuture::resultNow));
         });
     }
 

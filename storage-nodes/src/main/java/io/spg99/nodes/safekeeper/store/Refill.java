@@ -225,7 +225,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 .pipeToSelf(
                         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                                 .thenApply(all -> answers.stream()
-                                        .map(CompletableFuture::join)
+                                        .map(CompletableFuture::resultNow)
                                         .toList()),
                         (by, failure) -> new Described(timeline, by));
     }

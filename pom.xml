@@ -12,6 +12,7 @@
   <description>Serverless PostgreSQL on stock PostgreSQL 17</description>
 
   <modules>
+    <module>test-rules</module>
     <module>postgres-runtime</module>
     <module>test-support</module>
     <module>storage-clients</module>
@@ -44,7 +45,21 @@
     <spotless.version>3.11.0</spotless.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>
+    <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</error-prone.plugin>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- The quick tier; the profiles "all" and "long" change these. CONTRIBUTING.md describes the tiers. -->
+    <test.excluded.tags>slow,long</test.excluded.tags>
+    <spg99.long>false</spg99.long>
+    <!-- Recording a class archive pays off only where tests start many JVMs. -->
+    <spg99.train>false</spg99.train>
+    <!-- These limits only end a test that hangs. The second one ends a JVM whose test does not react to an interrupt. -->
+    <test.timeout>15m</test.timeout>
+    <test.jvm.timeout.seconds>7200</test.jvm.timeout.seconds>
+    <!-- .ci/install puts what tests need beyond Debian's packages here. -->
+    <spg99.tools>${env.HOME}/.cache/spg99-tests</spg99.tools>
+    <!-- .ci/run sets this: a skipped test then fails the build. -->
+    <spg99.ci>false</spg99.ci>
+    <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine. -->
     <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions</test.jvm.args>
   </properties>
@@ -356,6 +371,11 @@
       </dependency>
       <dependency>
         <groupId>io.spg99</groupId>
+        <artifactId>test-rules</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
         <artifactId>postgres-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -508,7 +528,16 @@
             <trimStackTrace>false</trimStackTrace>
             <!-- Tests wait most of the time. -->
             <forkCount>2</forkCount>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <environmentVariables>
+              <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
+              <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
+            </environmentVariables>
             <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <spg99.long>${spg99.long}</spg99.long>
+              <spg99.skipped>${spg99.skipped}</spg99.skipped>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
           </configuration>
@@ -520,7 +549,16 @@
           <configuration>
             <argLine>${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <excludedGroups>${test.excluded.tags}</excludedGroups>
+            <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
+            <environmentVariables>
+              <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
+              <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
+            </environmentVariables>
             <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <spg99.long>${spg99.long}</spg99.long>
+              <spg99.skipped>${spg99.skipped}</spg99.skipped>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
           </configuration>
@@ -536,6 +574,31 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>forget-skipped-tests</id>
+            <inherited>false</inherited>
+            <phase>initialize</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>target</directory>
+                  <includes>
+                    <include>skipped-tests.txt</include>
+                  </includes>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -564,7 +627,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Finds an installed JDK 21 or newer by itself, whatever JDK runs Maven. -->
+        <!-- Finds an installed JDK 21 or newer by itself, whatever JDK runs Maven. The plugin is not marked as thread-safe,
+             and .mvn/jvm.config hides that warning: the root module runs alone and fills the plugin's cache for the others. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.3.0</version>
@@ -596,7 +660,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</arg>
+            <arg>${error-prone.plugin}</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -652,6 +716,25 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- mvn verify -Pall: also the tests marked @Slow. -->
+      <id>all</id>
+      <properties>
+        <test.excluded.tags>long</test.excluded.tags>
+        <spg99.train>true</spg99.train>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Plong: every test, with all its rounds. It takes hours. -->
+      <id>long</id>
+      <properties>
+        <test.excluded.tags/>
+        <spg99.long>true</spg99.long>
+        <spg99.train>true</spg99.train>
+        <test.timeout>4h</test.timeout>
+        <test.jvm.timeout.seconds>86400</test.jvm.timeout.seconds>
+      </properties>
+    </profile>
     <profile>
       <id>check-format</id>
       <activation>

@@ -24,5 +24,10 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

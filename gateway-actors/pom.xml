@@ -101,6 +101,11 @@
       <artifactId>xz</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -128,24 +133,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- mvn verify -Plong: 100,000 random interleavings of clients instead of 2,000. -->
-    <profile>
-      <id>long</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <spg99.leak.steps>100000</spg99.leak.steps>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -60,11 +60,12 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
-
-  <properties>
-    <spg99.long>false</spg99.long>
-  </properties>
 
   <build>
     <plugins>
@@ -90,11 +91,34 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <spg99.long>${spg99.long}</spg99.long>
+            <spg99.tools>${spg99.tools}</spg99.tools>
+            <spg99.train>${spg99.train}</spg99.train>
             <spg99.packages>${maven.multiModuleProjectDirectory}/distribution/target/packages</spg99.packages>
             <spg99.node.logs>${project.build.directory}/nodes</spg99.node.logs>
           </systemPropertyVariables>
         </configuration>
+      </plugin>
+      <plugin>
+        <!-- This module is built last. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>report-skipped-tests</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${maven.multiModuleProjectDirectory}/test-rules/report-skipped.sh</argument>
+                <argument>${spg99.skipped}</argument>
+                <argument>${spg99.ci}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
@@ -124,13 +148,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!-- mvn verify -Plong: all rounds of the tests over real faults. -->
-      <id>long</id>
-      <properties>
-        <spg99.long>true</spg99.long>
-      </properties>
     </profile>
   </profiles>
 </project>

@@ -16,5 +16,10 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

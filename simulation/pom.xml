@@ -16,6 +16,11 @@
       <groupId>io.spg99</groupId>
       <artifactId>cluster-config</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>test-rules</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -15,9 +17,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Nobody asks for anything: load alone moves a database up, idleness down and to sleep. */
+@Slow
 class AutoscalerIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -33,7 +35,7 @@ class AutoscalerIT {
     };
 
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true", disabledReason = "40 s: mvn verify -Plong")
+    @LongRunning
     void givenALoadThatComesAndGoes_thenUpToL3AndBackToL1AndStoppedAndNoTransactionIsLost() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
         try (DevProcess dev = DevProcess.start(directory.resolve("data"), QUICK);

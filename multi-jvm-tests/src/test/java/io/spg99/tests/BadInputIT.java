@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Garbage at the doors: clear errors, bounded memory, and the service goes on. */
+@Slow
 @ExtendWith(SharedDev.class)
 class BadInputIT {
 

@@ -3,15 +3,17 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
+@Slow
 class BulkLoadIT {
 
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true", disabledReason = "15 s: mvn verify -Plong")
+    @LongRunning
     void givenALoadThatOutrunsTheSafekeepers_whenItCommits_thenItsWalIsRemovedAndAllOfItIsThereAfterAWake()
             throws Exception {
         Path directory = DevProcess.temporaryDirectory();

@@ -9,18 +9,10 @@ import java.util.List;
  * @param name       of driver or framework, with the version that was tried
  * @param connect    what to write
  * @param migrations with which it changes the tables
- * @param source     where it comes from
  * @param probe      ends with 0 if it is there
  * @param command    that runs the program
  */
-record Client(String name, String connect, String migrations, Source source, List<String> probe, List<String> command) {
-
-    /** Who has it. {@code -Plong} fetches those of npm and Maven; what Debian has is installed or not. */
-    enum Source {
-        DEBIAN,
-        NPM,
-        MAVEN
-    }
+record Client(String name, String connect, String migrations, List<String> probe, List<String> command) {
 
     private static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
@@ -82,7 +74,7 @@ record Client(String name, String connect, String migrations, Source source, Lis
                     "env GO111MODULE=off GOPATH=/usr/share/gocode go run other/pq.go"));
 
     private static Client debian(String name, String connect, String migrations, String probe, String command) {
-        return new Client(name, connect, migrations, Source.DEBIAN, words(probe), words(command));
+        return new Client(name, connect, migrations, words(probe), words(command));
     }
 
     private static Client python(String name, String connect, String migrations, String module) {
@@ -91,7 +83,6 @@ record Client(String name, String connect, String migrations, Source source, Lis
                 name,
                 connect,
                 migrations,
-                Source.DEBIAN,
                 List.of(
                         interpreter,
                         "-c",
@@ -100,13 +91,7 @@ record Client(String name, String connect, String migrations, Source source, Lis
     }
 
     private static Client node(String name, String connect, String migrations, String program) {
-        return new Client(
-                name,
-                connect,
-                migrations,
-                Source.NPM,
-                words("test -d node/node_modules"),
-                words("node node/" + program));
+        return new Client(name, connect, migrations, words("test -d node/node_modules"), words("node node/" + program));
     }
 
     private static Client java(String name, String connect, String migrations, String program) {
@@ -114,7 +99,6 @@ record Client(String name, String connect, String migrations, Source source, Lis
                 name,
                 connect,
                 migrations,
-                Source.MAVEN,
                 words("test -d java/lib"),
                 List.of(JAVA, "-XX:TieredStopAtLevel=1", "-cp", "java/lib/*", "java/" + program + ".java"));
     }

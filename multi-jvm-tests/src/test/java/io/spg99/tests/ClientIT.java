@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code ./spg99} as a client of a running platform: in a pipe, as scripts have it, and in a terminal, as people do. */
+@Slow
 @ExtendWith(SharedDev.class)
 class ClientIT {
 

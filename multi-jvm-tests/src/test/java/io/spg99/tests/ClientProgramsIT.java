@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,24 +28,23 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** PostgreSQL's own client programs through the Gateway; each test needs its program on the path, or fetches it. */
+/** PostgreSQL's own client programs through the Gateway; each test needs its program on the path. */
+@Slow
 @ExtendWith(SharedDev.class)
 class ClientProgramsIT {
 
     /** A third of what is copied, at most: the heap may grow meanwhile. */
     private static final long COPY_ALLOWANCE_MB = 128;
 
-    private static final boolean LONG = Boolean.getBoolean("spg99.long");
+    private static final boolean LONG = Rounds.all();
 
     @TempDir
     private static Path directory;
 
     private static DevProcess dev;
-    private static DumpPrograms dumpPrograms;
 
     @BeforeAll
     static void start(DevProcess shared) {
-        dumpPrograms = DumpPrograms.prepare();
         dev = shared;
     }
 
@@ -156,8 +157,8 @@ class ClientProgramsIT {
     @Test
     void aDumpOfAWholeDatabaseIsRestoredAsItWas() throws Exception {
         assumeInstalled("psql", 13);
-        String dump = dumpPrograms.program("pg_dump");
-        String restore = dumpPrograms.program("pg_restore");
+        assumeInstalled("pg_dump", 17);
+        assumeInstalled("pg_restore", 17);
         String original = create("original");
         String restored = create("restored");
         psql(original, """
@@ -179,10 +180,10 @@ class ClientProgramsIT {
                 SELECT lo_from_bytea(4711, decode(repeat('c0ffee', 5000), 'hex'));""");
         Path file = directory.resolve("dump");
 
-        run(dump, "--format=custom", "--file=" + file, original);
-        run(restore, "--exit-on-error", "--dbname=" + restored, file.toString());
+        run("pg_dump", "--format=custom", "--file=" + file, original);
+        run("pg_restore", "--exit-on-error", "--dbname=" + restored, file.toString());
 
-        assertEquals(plainDump(dump, original), plainDump(dump, restored));
+        assertEquals(plainDump("pg_dump", original), plainDump("pg_dump", restored));
         assertTrue(run("psql", restored, "-X", "-At", "-c", "SELECT count(*) FROM shop.sale, spg99.status")
                 .contains("5000"));
     }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
 import java.io.File;
@@ -27,19 +29,19 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Drivers and frameworks, given nothing but what {@code dev} prints: each makes a table by a migration and fills it; the database
- * sleeps; it finds its rows, migrates again and adds one. What is not installed is skipped; {@code -Plong} fetches what can be fetched.
+ * sleeps; it finds its rows, migrates again and adds one. A client that is not installed is skipped.
  */
+@Slow
 @ExtendWith(SharedDev.class)
 class ClientsIT {
 
     private static final Path SOURCES = Path.of("src", "test", "resources", "clients");
 
-    /** Where the programs run, beside what was fetched for them. */
+    /** Where the programs run, beside links to their libraries. */
     private static final Path HOME = Path.of("target", "clients").toAbsolutePath();
 
     private static final Path MANUAL = Path.of("..", "docs", "CLIENTS.md");
     private static final String HEAD = "| client | what to write | migrations |\n|---|---|---|\n";
-    private static final int FETCH_SECONDS = 600;
     private static final int RUN_SECONDS = 120;
 
     private static DevProcess dev;
@@ -52,15 +54,9 @@ class ClientsIT {
                 .readTree(dev.data().resolve("dev.json").toFile())
                 .path("connect");
         copyPrograms();
-        if (Boolean.getBoolean("spg99.long")) {
-            fetch("node", "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts");
-            fetch(
-                    "java",
-                    "mvn",
-                    "-B",
-                    "-q",
-                    "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies",
-                    "-DoutputDirectory=lib");
+        for (String libraries : List.of("node/node_modules", "java/lib")) {
+            FileTree.delete(HOME.resolve(libraries));
+            Files.createSymbolicLink(HOME.resolve(libraries), InstalledTools.directory("clients/" + libraries));
         }
     }
 
@@ -71,24 +67,6 @@ class ClientsIT {
                 Files.createDirectories(copy.resolveSibling("."));
                 Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
             }
-        }
-    }
-
-    /** Without the tool, or the network, the clients that need it are skipped. */
-    private static void fetch(String directory, String... command) throws InterruptedException {
-        try {
-            Process process = new ProcessBuilder(command)
-                    .directory(HOME.resolve(directory).toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(HOME.resolve("fetched-" + directory).toFile())
-                    .start();
-            // Not the test's own input: npm makes that one nobody can wait for.
-            process.getOutputStream().close();
-            if (!process.waitFor(FETCH_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (IOException e) {
-            System.out.println("not fetched: " + e.getMessage());
         }
     }
 
@@ -103,8 +81,7 @@ class ClientsIT {
         assumeTrue(
                 Program.succeeds(Stream.concat(Stream.of("env", "-C", HOME.toString()), probe.stream())
                         .toArray(String[]::new)),
-                () -> client + " is not installed: "
-                        + (client.source() == Client.Source.DEBIAN ? "a package of Debian" : "fetched with -Plong"));
+                () -> client + " is not installed: run .ci/install");
         String database = "client_" + Client.ALL.indexOf(client);
         String path = "/v2/tenants/" + dev.get("tenant") + "/dbs";
         assertEquals(

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.JavaProcess;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What {@code ./spg99 dev} promises about itself: files, ports, signals, and what is left behind. */
+@Slow
 class DevContractIT {
 
     private Path directory;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.ProcessSignal;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** SIGINT and SIGTERM end everything within 10 s, also if something hangs. */
+@Slow
 class DevStopIT {
 
     private static final int LIMIT_SECONDS = 10;

@@ -3,6 +3,7 @@ package io.spg99.tests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The API's description is good enough for a program to write clients from it, which compile and work. */
+@Slow
 @ExtendWith(SharedDev.class)
 class GeneratedClientsIT {
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineProcess;
 import io.spg99.tests.process.PrintedDsn;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A platform of five machines, each with an address and a directory of its own, from the first node to the first query. */
+@Slow
 class JoinIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();

@@ -204,7 +204,8 @@ class LauncherTest {
             assertRunBy(25, run(command));
             assertFalse(calls().getLast().contains(" -cp "), calls().getLast());
         }
-        List<String> options = Files.readAllLines(machine.resolve("home/.cache/spg99" + home + "/platform/jvm.options"));
+        List<String> options =
+                Files.readAllLines(machine.resolve("home/.cache/spg99" + home + "/platform/jvm.options"));
         assertEquals('"' + home.resolve("lib/a.jar").toString() + '"', options.get(options.indexOf("-cp") + 1));
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What a database has done and used is known afterwards, also when the program was killed meanwhile. */
+@Slow
 class MeteringIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);

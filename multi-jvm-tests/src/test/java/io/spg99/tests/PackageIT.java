@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.InstalledPackage;
 import io.spg99.tests.process.Program;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
@@ -23,15 +25,19 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /** The packages, as their users have them: on machines where nothing can be built. */
+@Slow
 class PackageIT {
 
     private static final Pattern BUILDERS = Pattern.compile("mvn|java|javac|cc|c99|c89|.*gcc.*|.*clang.*");
+    private static final Pattern NOT_FOR_NODES = Pattern.compile("^(io/spg99/(bench|verify|tests|testing)|org/junit)/");
     private static final int LIMIT_SECONDS = 60;
 
     private Path directory;
@@ -70,7 +76,7 @@ class PackageIT {
 
     private static Path made(String ending) throws IOException {
         Optional<Path> made = InstalledPackage.made(ending);
-        assumeTrue(made.isPresent(), "no packages were made: they need GNU tar, and the module client");
+        assumeTrue(made.isPresent(), "no packages were made: they need GNU tar");
         return made.orElseThrow();
     }
 
@@ -115,6 +121,48 @@ class PackageIT {
         Files.createSymbolicLink(programs.resolve("spg99"), home.resolve("spg99"));
 
         String launcher = programs.resolve("spg99").toString();
+        assertRunsTheMainJob(launcher);
+        assertHasTheTools(launcher, home);
+        assertEquals(unpacked, files(home));
+    }
+
+    @Test
+    void givenNothingButJava_whenDebiansPackageIsUnpacked_thenThePlatformRuns() throws Exception {
+        Path root = extractDebiansPackage();
+        String launcher = root.resolve("usr/bin/spg99").toString();
+        assertRunsTheMainJob(launcher);
+        assertHasTheTools(launcher, root.resolve("usr/lib/spg99"));
+    }
+
+    private Path extractDebiansPackage() throws Exception {
+        assumeTrue(Program.succeeds("dpkg-deb", "--version"), "dpkg-deb is not installed");
+        Path root = directory.resolve("root");
+        run("dpkg-deb", "--extract", made(".deb").toString(), root.toString());
+        return root;
+    }
+
+    /** The commands {@code bench} and {@code verify} work, although a node's class path has none of their classes. */
+    private void assertHasTheTools(String launcher, Path home) throws Exception {
+        assertTrue(run(launcher, "verify", "wal", "--seeds", "1", "--trace")
+                        .lines()
+                        .count()
+                > 100);
+        assertTrue(run(launcher, "bench", "--help").contains("cold-start"));
+        for (Path file : children(home.resolve("lib"))) {
+            try (ZipFile jar = new ZipFile(file.toFile())) {
+                assertEquals(
+                        List.of(),
+                        jar.stream()
+                                .map(ZipEntry::getName)
+                                .filter(NOT_FOR_NODES.asPredicate())
+                                .toList(),
+                        file.toString());
+            }
+        }
+    }
+
+    /** A database is created, written, put to sleep, and woken by a connection. */
+    private void assertRunsTheMainJob(String launcher) throws Exception {
         Process launched = command(
                         launcher,
                         "dev",
@@ -125,24 +173,32 @@ class PackageIT {
                 .start();
         try (DevProcess dev = DevProcess.ready(launched, elsewhere.resolve(".spg99"))) {
             run(launcher, "db", "create", "demo/shop");
+            // The guard is built with the package.
+            String libraries = query(dev, "SHOW shared_preload_libraries");
+            assertTrue(libraries.contains("spg99_guard"), libraries);
             try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("shop"), dev.user(), dev.password());
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery("SHOW shared_preload_libraries")) {
-                row.next();
-                // Built with the package.
-                assertTrue(row.getString(1).contains("spg99_guard"), row.getString(1));
+                    Statement statement = connection.createStatement()) {
+                statement.execute("CREATE TABLE item AS SELECT generate_series(1, 1000) AS id");
             }
+            dev.api().stop("demo", "shop");
+            assertEquals("500500", query(dev, "SELECT sum(id) FROM item"));
             dev.stop();
         }
         assertEquals(128 + 15, launched.exitValue());
-        assertEquals(unpacked, files(home));
+    }
+
+    private static String query(DevProcess dev, String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("shop"), dev.user(), dev.password());
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(sql)) {
+            row.next();
+            return row.getString(1);
+        }
     }
 
     @Test
     void givenDebiansPackage_whenTheFilesOfNodesInItAreChecked_thenTheyAreRight() throws Exception {
-        assumeTrue(Program.succeeds("dpkg-deb", "--version"), "not a machine of Debian's kind: no dpkg-deb");
-        Path root = directory.resolve("root");
-        run("dpkg-deb", "--extract", made(".deb").toString(), root.toString());
+        Path root = extractDebiansPackage();
         String launcher = root.resolve("usr/bin/spg99").toString();
         String machine = run(
                 launcher, "config", "check", root.resolve("etc/spg99/node.conf").toString());

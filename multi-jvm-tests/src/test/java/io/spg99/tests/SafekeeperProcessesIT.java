@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.SafekeeperProcess;
@@ -27,9 +30,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Three Safekeepers in processes of their own, beside a program that stops and dies; what only they can see goes wrong. */
+@Slow
 class SafekeeperProcessesIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");
@@ -121,7 +124,7 @@ class SafekeeperProcessesIT {
         try (DevProcess dev = DevProcess.ready(launchDev(), data)) {
             ledger.at(dev.jdbcUrl()).verify();
         }
-        if (Boolean.getBoolean("spg99.long")) {
+        if (Rounds.all()) {
             // It has stopped in order this time, and they have stayed up.
             try (DevProcess dev = DevProcess.ready(launchDev(), data)) {
                 ledger.at(dev.jdbcUrl()).verify();
@@ -132,7 +135,7 @@ class SafekeeperProcessesIT {
 
     /** Frozen in mid-stream: its connection to the writer stays until that gives it up. */
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true", disabledReason = "24 s: mvn verify -Plong")
+    @LongRunning
     void givenAFrozenSafekeeper_whenALoadGoesOn_thenItsWalIsNotKeptAndItFillsUpFromAPeer() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);
@@ -163,7 +166,7 @@ class SafekeeperProcessesIT {
 
     /** What must not happen: the slot is dropped while nobody takes WAL. The transaction is lost, the database is not. */
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true", disabledReason = "16 s: mvn verify -Plong")
+    @LongRunning
     void givenAWriterThatRemovedWhatNobodyHas_whenTheSafekeepersComeBack_thenItIsReplaced() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What the platform knows is where its databases are: older data directories, backups and losses. */
+@Slow
 class SystemDatabaseIT {
 
     /** All that a backup of a platform is. */
@@ -95,7 +98,7 @@ class SystemDatabaseIT {
     void givenADirectoryOfFormatOne_whenTheProgramIsKilledWhileItCarriesItOver_thenTheNextOneDoesIt() throws Exception {
         EarlierData.unpack(data);
         Path log = data.resolve("logs").resolve("spg99.log");
-        for (String line : Boolean.getBoolean("spg99.long") ? WHILE_CARRIED_OVER : WHILE_CARRIED_OVER.subList(0, 1)) {
+        for (String line : Rounds.all() ? WHILE_CARRIED_OVER : WHILE_CARRIED_OVER.subList(0, 1)) {
             Files.deleteIfExists(log);
             Process dev = DevProcess.launch(data);
             try {

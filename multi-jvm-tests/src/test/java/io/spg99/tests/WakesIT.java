@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.Programs;
-import io.spg99.tests.fault.Rounds;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A database that wakes, answers and sleeps, over and over. */
+@Slow
 @ExtendWith(SharedDev.class)
 class WakesIT {
 

@@ -5,6 +5,7 @@ import io.spg99.storage.file.Prepared;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -19,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The classes that a platform loads, as the JVM likes them best: with them a JVM starts in half the time. Made by the first who asks, with
- * what else is {@linkplain Prepared prepared}, for this very class path.
+ * what else is {@linkplain Prepared prepared}, for this very class path. With {@code -Dspg99.train=false} an
+ * existing archive is used, but none is made.
  */
 final class ClassArchive {
 
@@ -73,11 +75,15 @@ final class ClassArchive {
             return Optional.empty();
         }
         Path archive = directory.get().resolve(name(classPath));
+        if (!Files.exists(archive) && !Boolean.parseBoolean(System.getProperty("spg99.train", "true"))) {
+            return Optional.empty();
+        }
         Files.createDirectories(directory.get());
         try (FileChannel lock = FileChannel.open(
                 directory.get().resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             lock.lock();
             if (!Files.exists(archive)) {
+                deleteOutdated(directory.get(), classPath);
                 make(classPath, archive);
             }
         }
@@ -92,7 +98,20 @@ final class ClassArchive {
             Path jar = Path.of(entry);
             all.append(entry).append(Files.exists(jar) ? Files.getLastModifiedTime(jar) : "");
         }
-        return "%08x.aot".formatted(all.toString().hashCode());
+        return "%s%08x.aot".formatted(prefix(classPath), all.toString().hashCode());
+    }
+
+    private static String prefix(String classPath) {
+        return "%08x-".formatted(classPath.hashCode());
+    }
+
+    /** An archive takes more than 100 MB, and each change of a jar needs a new one. */
+    private static void deleteOutdated(Path directory, String classPath) throws IOException {
+        try (DirectoryStream<Path> archives = Files.newDirectoryStream(directory, prefix(classPath) + "*")) {
+            for (Path archive : archives) {
+                Files.delete(archive);
+            }
+        }
     }
 
     /** An empty file if it does not work: that is not tried again. */

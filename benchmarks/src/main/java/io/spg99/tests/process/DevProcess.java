@@ -51,6 +51,11 @@ public final class DevProcess implements AutoCloseable {
         }
     }
 
+    /** Starts the {@code dev} of another build, whose jars are on {@code classPath}. */
+    public static DevProcess startOtherBuild(String classPath, Path data) throws IOException {
+        return ready(JavaProcess.start(List.of(), classPath, List.of("-Xmx1g"), command(data)), data);
+    }
+
     /** Waits until a process that {@link #launch} started says that it is ready. */
     public static DevProcess ready(Process process, Path data) throws IOException {
         ProcessOutput.of(process).await("SPG99 is ready", START_LIMIT);

@@ -24,7 +24,7 @@ public final class InstalledPackage {
         this.cache = cache;
     }
 
-    /** Empty where none was made: that needs GNU tar and the module client. */
+    /** Empty where none was made: that needs GNU tar. */
     public static synchronized Optional<InstalledPackage> find() throws IOException {
         Optional<Path> archive = made(".tar.gz");
         Optional<Path> place = Prepared.directory("package");

@@ -259,6 +259,11 @@ public final class MachineCluster implements AutoCloseable {
         nodes.put(machine, node);
     }
 
+    /** The directory in which MinIO keeps the bucket. */
+    public Path bucket() {
+        return root.resolve("s3").resolve(S3Server.BUCKET);
+    }
+
     public Machines machines() {
         return machines;
     }

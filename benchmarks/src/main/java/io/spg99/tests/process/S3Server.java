@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class S3Server implements AutoCloseable {
 
     private static final String PROGRAM = "minio";
-    private static final String BUCKET = "spg99";
+    static final String BUCKET = "spg99";
     private static final String USER = "spg99";
     private static final int PORT = 9000;
     private static final Duration START_LIMIT = Duration.ofSeconds(30);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.downing.CutLinks.Link;
+import io.spg99.testing.rules.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +45,7 @@ class CutLinksTest {
         return Arbitraries.subsetOf(all).map(List::copyOf);
     }
 
-    @Property(tries = 300)
+    @Property(tries = 300, seed = Seed.FIXED)
     void whoStaysReachesAllWhoStay_andNoCheaperSetWouldDo(@ForAll("links") List<Link<Integer>> links) {
         Set<Integer> given = CutLinks.toGiveUp(links, CutLinksTest::cost);
         assertTrue(covers(given, links));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.input.Ports;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Each test waits for seconds until nothing has happened: all of them at once. */
+@Slow
 @Execution(ExecutionMode.CONCURRENT)
 class BeginningTest {
 

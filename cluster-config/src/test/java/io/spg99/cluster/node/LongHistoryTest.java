@@ -11,6 +11,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Slow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -20,6 +21,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.Test;
 
 /** Each start of a database makes its history longer. */
+@Slow
 class LongHistoryTest {
 
     private static final int STARTS = 20_000;

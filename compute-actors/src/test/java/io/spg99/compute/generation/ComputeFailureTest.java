@@ -15,6 +15,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.RandomAccessFile;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** What can go wrong with a generation, and that nothing is left of it. */
+@Slow
 class ComputeFailureTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -15,6 +15,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class BaseImagesTest {
 
     private static final TimelineId TIMELINE = new TimelineId("0".repeat(32));

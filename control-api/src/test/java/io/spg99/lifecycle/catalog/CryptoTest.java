@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.spg99.testing.rules.Seed;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -17,7 +18,7 @@ class CryptoTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private final MasterKey key = new MasterKey(RANDOM.generateSeed(MasterKey.BYTES), RANDOM);
 
-    @Property(tries = 200)
+    @Property(tries = 200, seed = Seed.FIXED)
     void whatIsSealedOpensAgain(@ForAll String text) {
         // unpaired surrogates have no UTF-8 form
         String secret = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);

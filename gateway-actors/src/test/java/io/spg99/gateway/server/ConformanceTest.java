@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,7 @@ import org.postgresql.largeobject.LargeObjectManager;
  * The same scripts directly and through the Gateway, over two server connections that another client swaps before every
  * step: a client is shown the same.
  */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class ConformanceTest {
 

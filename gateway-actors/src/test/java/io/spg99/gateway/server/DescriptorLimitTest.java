@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Slow;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients end where the process's descriptors would. */
+@Slow
 class DescriptorLimitTest {
 
     private static final GatewaySettings.Limits WANTED = new GatewaySettings.Limits(10_000, 4_096, 2_000, 10_000);

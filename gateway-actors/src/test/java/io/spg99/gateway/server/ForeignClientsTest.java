@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,11 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Drivers that are not Java's: the same program directly and through the Gateway prints the same. */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class ForeignClientsTest {
-
-    /** Drivers that the machine does not have, fetched once from Debian's and npm's registries. */
-    private static final Path PACKAGES = Path.of("target", "foreign-clients").toAbsolutePath();
 
     private static TestPostgres postgres;
     private static GatewayFixture gateway;
@@ -45,34 +44,19 @@ class ForeignClientsTest {
     void givenPsycopg_thenItIsShownTheSame() throws Exception {
         // That of Debian: its package is for this one.
         String python = Files.isExecutable(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
-        assumeRuns(
-                "psycopg2 is not installed (Debian: apt-get install python3-psycopg2)",
-                List.of(python, "-c", "import psycopg2"),
-                "apt-get download python3-psycopg2 && dpkg-deb -x python3-psycopg2_*.deb .");
+        assumeTrue(succeeds(List.of(python, "-c", "import psycopg2")), "psycopg2 is not installed: run .ci/install");
         assertSame(List.of(python, "-"), "psycopg.py");
     }
 
     @Test
     void givenNodePostgres_thenItIsShownTheSame() throws Exception {
-        assumeRuns(
-                "node-postgres is not installed (npm install pg, and its node_modules in NODE_PATH)",
-                List.of("node", "-e", "require('pg')"),
-                "npm install --no-save --no-audit --no-fund --prefix . pg@8");
+        assumeTrue(succeeds(List.of("node", "-e", "require('pg')")), "node-postgres is not installed: run .ci/install");
         assertSame(List.of("node", "-"), "node-postgres.js");
-    }
-
-    /** @param fetch a command that brings what is missing to {@link #PACKAGES} */
-    private static void assumeRuns(String otherwise, List<String> command, String fetch) throws Exception {
-        if (!succeeds(command)) {
-            Files.createDirectories(PACKAGES);
-            assumeTrue(
-                    succeeds(List.of("sh", "-c", "cd '" + PACKAGES + "' && " + fetch)) && succeeds(command), otherwise);
-        }
     }
 
     private static boolean succeeds(List<String> command) throws InterruptedException {
         try {
-            Process process = program(command)
+            Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
@@ -87,13 +71,6 @@ class ForeignClientsTest {
         }
     }
 
-    private static ProcessBuilder program(List<String> command) {
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().merge("NODE_PATH", PACKAGES + "/node_modules", (given, ours) -> given + ":" + ours);
-        builder.environment().put("PYTHONPATH", PACKAGES + "/usr/lib/python3/dist-packages");
-        return builder;
-    }
-
     private static void assertSame(List<String> interpreter, String program) throws Exception {
         String expected = run(interpreter, program, postgres.port(), "disable");
         String actual = run(interpreter, program, gateway.server.port(), "require");
@@ -102,7 +79,7 @@ class ForeignClientsTest {
     }
 
     private static String run(List<String> interpreter, String program, int port, String sslMode) throws Exception {
-        ProcessBuilder builder = program(interpreter).redirectErrorStream(true);
+        ProcessBuilder builder = new ProcessBuilder(interpreter).redirectErrorStream(true);
         builder.environment()
                 .putAll(Map.of(
                         "NODE_NO_WARNINGS",

@@ -15,6 +15,7 @@ import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.gateway.pool.PoolsSettings;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -47,6 +48,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** Freeze, drain, resume and move, through the pool actor's protocol, with clients at work. */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class FreezeTest {
 

@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Random sequences of messages. Valid ones are answered as PostgreSQL answers them; after any others the Gateway still
  * serves, and nobody else has noticed. To repeat a failure: the seed is in its message.
  */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class FuzzTest {
 

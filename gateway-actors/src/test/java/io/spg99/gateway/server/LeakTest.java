@@ -3,6 +3,9 @@ package io.spg99.gateway.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * procedures and anonymous blocks, with names and values that change. Each has a model of what its session holds, which is compared
  * with what PostgreSQL shows it. Clients leave in the middle of anything and others come. One does nothing and must see nothing.
  */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class LeakTest {
 
@@ -33,7 +37,7 @@ class LeakTest {
     /** Clients that may be pinned at a time: the others must find a server connection. */
     private static final int MAX_PINNED = 4;
 
-    private static final int STEPS = Integer.getInteger("spg99.leak.steps", 2_000);
+    private static final int STEPS = Rounds.of(2_000, 100_000);
 
     private static final List<String> PATHS = List.of("a", "b, c", "\"D e\"", "public");
 
@@ -110,7 +114,7 @@ class LeakTest {
 
     private final List<Client> clients = new ArrayList<>();
     private final GatewayFixture gateway;
-    private final long seed = Long.getLong("spg99.leak.seed", System.nanoTime());
+    private final long seed = Seed.get();
     private final Random random = new Random(seed);
     /** Of parameters; new ones come all the time, letters beyond ASCII among them. */
     private final List<String> names = new ArrayList<>(List.of("leak.test", "leak.größe", "app.tenant"));
@@ -140,7 +144,7 @@ class LeakTest {
                 check(-1, nobody);
             }
         } catch (SQLException | AssertionError e) {
-            throw new AssertionError("step " + step + " of -Dspg99.leak.seed=" + seed, e);
+            throw new AssertionError("step " + step + " of -Dspg99.seed=" + seed, e);
         } finally {
             for (Client client : clients) {
                 client.connection.close();

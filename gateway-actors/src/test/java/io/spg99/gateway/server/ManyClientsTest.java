@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,6 +28,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /** So many clients of one database that several threads serve them: it is one database all the same. */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class ManyClientsTest {
 

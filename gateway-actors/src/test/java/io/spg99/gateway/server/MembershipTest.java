@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.ExecutorService;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The cluster excludes a Gateway's node, which joins again. */
+@Slow
 @ExtendWith(SharedPostgres.class)
 class MembershipTest {
 

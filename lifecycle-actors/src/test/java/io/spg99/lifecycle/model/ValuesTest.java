@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Seed;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -34,12 +35,12 @@ class ValuesTest {
         return true;
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = Seed.FIXED)
     void namesFollowTheRule(@ForAll("names") String name) {
         assertEquals(byTheRule(name), ObjectName.isValid(name), () -> "name=" + name);
     }
 
-    @Property(tries = 500)
+    @Property(tries = 500, seed = Seed.FIXED)
     void anyTextFollowsTheRule(@ForAll String name) {
         assertEquals(byTheRule(name), ObjectName.isValid(name), () -> "name=" + name);
     }
@@ -63,7 +64,7 @@ class ValuesTest {
         assertTrue(ObjectName.isValid("_$1"));
     }
 
-    @Property(tries = 500)
+    @Property(tries = 500, seed = Seed.FIXED)
     void idleTimeoutsAreReadAsTheyAreWritten(@ForAll @LongRange(min = 1, max = 365L * 24 * 3600) long seconds) {
         Duration timeout = Duration.ofSeconds(seconds);
         assertEquals(Optional.of(timeout), IdleTimeout.parse(IdleTimeout.format(timeout)));
@@ -82,7 +83,7 @@ class ValuesTest {
         }
     }
 
-    @Property(tries = 500)
+    @Property(tries = 500, seed = Seed.FIXED)
     void anyTextIsNoReasonToFail(@ForAll String text) {
         IdleTimeout.parse(text).ifPresent(timeout -> assertFalse(timeout.isNegative()));
     }

@@ -5,14 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.InstalledTools;
 import io.spg99.tests.cluster.MachineLosses.Loss;
-import io.spg99.tests.fault.Rounds;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.ledger.PgbenchLedger;
 import io.spg99.tests.process.ClusterNodeProcess;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
+import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -34,6 +37,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -44,6 +48,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Any machine of a platform may go, in order or not. */
+@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterIT {
@@ -59,9 +64,6 @@ class ClusterIT {
     private static final String GOING = "57P01";
 
     private static final String UNKNOWN = "08007";
-
-    /** The directory with the jars of another build, to and from which nodes are upgraded. */
-    private static final Optional<String> OTHER_BUILD = Optional.ofNullable(System.getProperty("spg99.other.build"));
 
     private MachineCluster cluster;
     private JsonNode tenant;
@@ -95,6 +97,18 @@ class ClusterIT {
     void stop() throws IOException {
         if (cluster != null) {
             cluster.close();
+        }
+    }
+
+    /** The other tests also run without these programs, with less effect. This one reports that as a skipped test. */
+    @Test
+    @Order(9)
+    void givenMinioAndPgbench_whenTheClusterHasRun_thenItsObjectsAreInTheBucket() throws IOException {
+        assumeTrue(Program.find("minio").isPresent(), "minio is not installed, so the cluster used a directory");
+        assumeTrue(
+                Program.find("pgbench").isPresent(), "pgbench is not installed, so the cluster ran without its load");
+        try (Stream<Path> timelines = Files.list(cluster.bucket().resolve("timelines"))) {
+            assertTrue(timelines.findAny().isPresent());
         }
     }
 
@@ -173,12 +187,10 @@ class ClusterIT {
         restartAll(Optional.empty(), Set.of(GOING));
     }
 
-    /** {@code mvn verify -Dspg99.other.build=DIR}, where another build has its jars. */
     @Test
     @Order(3)
-    void whenAllNodesGetAnotherBuildAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
-        assumeTrue(OTHER_BUILD.isPresent(), "no other build was named");
-        restartAll(OTHER_BUILD.map(jars -> jars + "/*"), Set.of(GOING));
+    void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
+        restartAll(Optional.of(InstalledTools.previousRelease()), Set.of(GOING));
         // Gateways of earlier builds do not wait for transactions.
         restartAll(Optional.empty(), Set.of(GOING, UNKNOWN));
     }
@@ -278,7 +290,7 @@ class ClusterIT {
     @Test
     @Order(6)
     void whenMachinesAreLost_thenNothingIsLost() throws Exception {
-        Random random = Rounds.random();
+        Random random = Seed.random();
         MachineLosses losses = new MachineLosses(cluster, tenant);
         losses.openLedgers();
         try {

@@ -3,9 +3,10 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Seed;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.cluster.MachineLosses.Parting;
-import io.spg99.tests.fault.Rounds;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineCluster;
 import io.spg99.tests.process.Machines;
@@ -24,16 +25,16 @@ import org.junit.jupiter.api.TestInstance;
  * Each machine in turn is lost in each way, then two at once, then the network between control nodes: {@code mvn verify -Plong}. Every build
  * tries some of it in {@link ClusterIT}. {@code -Dspg99.seed=N} repeats an order.
  */
+@LongRunning
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MachineFaultsIT {
 
-    private final Random random = Rounds.random();
+    private final Random random = Seed.random();
     private Optional<MachineCluster> cluster = Optional.empty();
     private MachineLosses losses;
 
     @BeforeAll
     void start() throws IOException {
-        assumeTrue(Rounds.all(), "a quarter of an hour");
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         MachineCluster started = MachineCluster.start(DevProcess.temporaryDirectory(), MachineCluster.PATIENT);
         cluster = Optional.of(started);

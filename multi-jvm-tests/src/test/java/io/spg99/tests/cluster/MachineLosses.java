@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.thread.Blocking;
-import io.spg99.tests.fault.Rounds;
+import io.spg99.tests.fault.Figures;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ClusterNodeProcess;
 import io.spg99.tests.process.MachineCluster;
@@ -92,7 +92,7 @@ final class MachineLosses {
 
     void report() {
         pauses.forEach((what, millis) ->
-                Rounds.report(what, millis.stream().mapToLong(Long::longValue).toArray()));
+                Figures.report(what, millis.stream().mapToLong(Long::longValue).toArray()));
     }
 
     private String name() {

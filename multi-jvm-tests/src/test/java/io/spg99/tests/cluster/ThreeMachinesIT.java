@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.InstalledPackage;
 import io.spg99.tests.process.Machines;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What docs/CLUSTER.md tells its readers to type, typed on three machines with the package. */
+@Slow
 class ThreeMachinesIT {
 
     /** A command, and in the comment behind it where it is typed. */
@@ -50,7 +52,7 @@ class ThreeMachinesIT {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         directory = DevProcess.temporaryDirectory();
         Optional<InstalledPackage> found = InstalledPackage.find();
-        assumeTrue(found.isPresent(), "no package was made: it needs GNU tar, and the module client");
+        assumeTrue(found.isPresent(), "no package was made: it needs GNU tar");
         installed = found.orElseThrow();
         machines = Machines.open(STORAGE);
         storage = S3Server.start(machines, STORAGE, directory.resolve("s3"));

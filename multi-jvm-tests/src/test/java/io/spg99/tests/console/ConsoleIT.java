@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
@@ -28,9 +30,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Walks through the Console in a real browser, against a running platform. */
+@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConsoleIT {
 
@@ -335,7 +337,7 @@ class ConsoleIT {
 
     /** On each page of a database in turn, for two minutes. */
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true", disabledReason = "10 min: mvn verify -Plong")
+    @LongRunning
     void givenTheConsoleOpenForTenMinutes_whenNobodyUsesTheDatabase_thenItSleepsAllTheTime() {
         login(api);
         api.post("/v2/tenants/demo/dbs/app/start", "");

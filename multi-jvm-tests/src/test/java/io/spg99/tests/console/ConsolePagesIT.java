@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** What every page of the Console owes to those who use it, and the texts that it gives them to paste. */
+@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConsolePagesIT {
 
@@ -108,6 +110,11 @@ class ConsolePagesIT {
     /** As pasted, in a directory with the CA's certificate, as it is downloaded there. */
     @Test
     void whatIsThereToPasteConnects() throws Exception {
+        assumeTrue(
+                Program.succeeds("psql", "--version")
+                        && Program.succeeds("/usr/bin/python3", "-c", "import psycopg2")
+                        && Program.succeeds("node", "-e", "require('pg')"),
+                "psql, psycopg2 or node-postgres is not installed: run .ci/install");
         Path home = Files.createDirectory(directory.resolve("home"));
         Files.copy(Path.of(dev.get("gateway_ca")), home.resolve("spg99-ca.crt"));
         page("#/databases/demo/app");
@@ -128,26 +135,18 @@ class ConsolePagesIT {
             try (Connection connection = DriverManager.getConnection(jdbc)) {
                 assertTrue(connection.isValid(10));
             }
-            if (Program.succeeds("psql", "--version")) {
-                assertEquals("1", shell(home, psql + " -Atc 'SELECT 1'"));
-                assertEquals("1", shell(home, pasted(".env") + "\npsql \"$DATABASE_URL\" -Atc 'SELECT 1'"));
-            }
-            if (Program.succeeds("python3", "-c", "import psycopg2")) {
-                Files.writeString(
-                        home.resolve("paste.py"),
-                        "import sys, psycopg2\nsys.modules['psycopg'] = psycopg2\n" + pasted("Python")
-                                + "\ncursor = connection.cursor()\ncursor.execute('SELECT 1')\nprint(cursor.fetchone()[0])\n");
-                assertEquals("1", shell(home, "python3 paste.py"));
-            }
-            // Fetched by ClientsIT with -Plong.
-            Path modules = Path.of("target", "clients", "node", "node_modules").toAbsolutePath();
-            if (Files.isDirectory(modules)) {
-                Files.writeString(
-                        home.resolve("paste.js"),
-                        pasted("Node")
-                                + "\npool.query('SELECT 1 AS x').then(found => { console.log(found.rows[0].x); pool.end(); });\n");
-                assertEquals("1", shell(home, "NODE_PATH='" + modules + "' node paste.js"));
-            }
+            assertEquals("1", shell(home, psql + " -Atc 'SELECT 1'"));
+            assertEquals("1", shell(home, pasted(".env") + "\npsql \"$DATABASE_URL\" -Atc 'SELECT 1'"));
+            Files.writeString(
+                    home.resolve("paste.py"),
+                    "import sys, psycopg2\nsys.modules['psycopg'] = psycopg2\n" + pasted("Python")
+                            + "\ncursor = connection.cursor()\ncursor.execute('SELECT 1')\nprint(cursor.fetchone()[0])\n");
+            assertEquals("1", shell(home, "/usr/bin/python3 paste.py"));
+            Files.writeString(
+                    home.resolve("paste.js"),
+                    pasted("Node")
+                            + "\npool.query('SELECT 1 AS x').then(found => { console.log(found.rows[0].x); pool.end(); });\n");
+            assertEquals("1", shell(home, "node paste.js"));
         }
     }
 

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ProcessSignal;
 import io.spg99.tests.process.Program;
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Rule W7: a Safekeeper whose disk fails stops, says why, acknowledges nothing, and recovers. */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class DiskFaultsIT {
 

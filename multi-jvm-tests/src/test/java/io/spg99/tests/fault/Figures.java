@@ -2,29 +2,11 @@ package io.spg99.tests.fault;
 
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.Random;
 
-/** How much is tried: a little in every build, all of it with {@code mvn verify -Plong}. */
-public final class Rounds {
+/** Prints what a test has measured. No test fails because of these figures. */
+public final class Figures {
 
-    private static final boolean LONG = Boolean.getBoolean("spg99.long");
-
-    private Rounds() {}
-
-    public static int of(int brief, int all) {
-        return LONG ? all : brief;
-    }
-
-    public static boolean all() {
-        return LONG;
-    }
-
-    /** Says its seed; {@code -Dspg99.seed=N} makes it the same again. */
-    public static Random random() {
-        long seed = Long.getLong("spg99.seed", System.nanoTime());
-        System.out.println("[seed] " + seed);
-        return new Random(seed);
-    }
+    private Figures() {}
 
     /** Prints figures, for the table in docs/FAULTS.md. */
     public static void report(String what, long... millis) {

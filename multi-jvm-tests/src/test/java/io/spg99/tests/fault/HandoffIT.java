@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.EventFollower;
 import io.spg99.tests.process.PostgresProcesses;
@@ -35,6 +39,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
 
 /** A writer's profile changes while clients are at work: nobody notices more than a pause, whatever dies on the way. */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class HandoffIT {
 
@@ -53,7 +58,7 @@ class HandoffIT {
             // From now on it has a name on the server.
             prepared.unwrap(PGStatement.class).setPrepareThreshold(1);
             int rounds = Rounds.of(3, 20);
-            Random random = Rounds.random();
+            Random random = Seed.random();
             String profile = "L1";
             for (int round = 0; round < rounds; round++) {
                 profile = another(profile, random);
@@ -82,9 +87,9 @@ class HandoffIT {
 
     /** Transactions of seven statements each, as pgbench runs them; its history says which of them there were. */
     @Test
+    @LongRunning
     void givenPgbenchAtWork_whenTheProfileChangesAgainAndAgain_thenItsHistoryHoldsWhatItCounts(Platform platform)
             throws Exception {
-        assumeTrue(Rounds.all(), "takes minutes: mvn verify -Plong");
         assumeTrue(Program.succeeds("pgbench", "--version"), "pgbench is not installed");
         TestDatabase database = platform.createDatabase();
         assertTrue(Program.succeeds("pgbench", "--initialize", "--quiet", "--scale=5", database.dsn()));
@@ -100,7 +105,7 @@ class HandoffIT {
                 .start();
         try (EventFollower events = platform.dev().api().follow()) {
             ProcessOutput output = ProcessOutput.of(load);
-            Random random = Rounds.random();
+            Random random = Seed.random();
             String profile = "L1";
             int handoffs = 0;
             while (load.isAlive()) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The PostgreSQL of journal and catalog dies under databases that are at work. */
+@Slow
 class JournalLossIT {
 
     private static final int DATABASES = 5;
@@ -139,11 +142,11 @@ class JournalLossIT {
                 dev.api().delete("/v2/tenants/" + tenant + "/dbs/busy" + i + "?force=true");
             }
         }
-        Rounds.report("journal lost: the next login", logins);
-        Rounds.report("journal lost: the wake of another database", wakes);
-        Rounds.report("journal lost: longest transaction of running databases", struck);
-        Rounds.report("journal there: longest transaction of running databases", calm);
-        assertTrue(Rounds.median(wakes) < SOON.toMillis());
+        Figures.report("journal lost: the next login", logins);
+        Figures.report("journal lost: the wake of another database", wakes);
+        Figures.report("journal lost: longest transaction of running databases", struck);
+        Figures.report("journal there: longest transaction of running databases", calm);
+        assertTrue(Figures.median(wakes) < SOON.toMillis());
     }
 
     /** A sleeping database wakes, the others go on, and it sleeps again. */

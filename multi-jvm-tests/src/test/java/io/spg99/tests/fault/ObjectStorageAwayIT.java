@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.WriterAgent;
@@ -26,6 +27,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** No snapshot can be made: Safekeepers hold what they may, then commits wait, and say for what. */
+@Slow
 class ObjectStorageAwayIT {
 
     private static final int CLIENTS = 4;

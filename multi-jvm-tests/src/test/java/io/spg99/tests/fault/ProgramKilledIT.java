@@ -7,6 +7,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LiveTree;
@@ -43,10 +46,11 @@ import org.junit.jupiter.api.Test;
  * The whole program gets SIGKILL at a random moment. Each time it hits five databases: one that is being created, one that
  * boots, one that is at work, one that stops and one that is being deleted.
  */
+@Slow
 class ProgramKilledIT {
 
     private static final String TENANT = "killed";
-    private static final long SEED = Long.getLong("spg99.seed", System.nanoTime());
+    private static final long SEED = Seed.get();
 
     /** Longer than any of the five takes. */
     private static final int LATEST_KILL_MILLIS = 700;
@@ -137,7 +141,7 @@ class ProgramKilledIT {
                 throw new AssertionError(context + " log=" + data + ": " + e.getMessage(), e);
             }
         }
-        Rounds.report("dev is ready again after it was killed", back);
+        Figures.report("dev is ready again after it was killed", back);
         System.out.println("[figures] killed in the middle of: " + inTheMiddle);
     }
 

@@ -3,6 +3,7 @@ package io.spg99.tests.fault;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.SafekeeperProcess;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Safekeepers are lost for good, one after the other, and empty ones at other addresses come in their place. */
+@Slow
 class ReplacedSafekeepersIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");

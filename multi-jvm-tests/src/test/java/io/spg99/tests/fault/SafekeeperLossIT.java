@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ProcessSignal;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Safekeepers that are lost, come back, and come back without their disk. */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class SafekeeperLossIT {
 
@@ -83,8 +86,8 @@ class SafekeeperLossIT {
             database.stop();
             platform.assertSameWal(database);
         }
-        Rounds.report("commits go on after one of two lost Safekeepers was started", on);
-        Rounds.report("a Safekeeper has caught up after its process was started", caughtUp);
+        Figures.report("commits go on after one of two lost Safekeepers was started", on);
+        Figures.report("a Safekeeper has caught up after its process was started", caughtUp);
     }
 
     /** As after a laptop has slept: the others are a cluster without it. */

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.fault.FaultyLink.Direction;
 import io.spg99.tests.fault.FaultyLink.End;
 import java.io.IOException;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Safekeepers that are slow or cut off, each behind a link of its own: a commit takes as long as the second fastest of them
  * needs, whatever the third does.
  */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class SlowSafekeeperIT {
 
@@ -70,7 +73,7 @@ class SlowSafekeeperIT {
                 nanos[i] = System.nanoTime() - begin;
             }
         }
-        return TimeUnit.NANOSECONDS.toMillis(Rounds.median(nanos));
+        return TimeUnit.NANOSECONDS.toMillis(Figures.median(nanos));
     }
 
     private void assertFast(String what) throws SQLException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -22,10 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The disk fills up under the PostgreSQL of journal and catalog. It needs a cluster of its own, so it is not in every build. */
-@EnabledIfSystemProperty(named = "spg99.long", matches = "true")
+@LongRunning
 class SystemDiskIT {
 
     private static final int DISK_MEGABYTES = 400;
@@ -61,12 +61,12 @@ class SystemDiskIT {
                 ledger.start(2);
                 ledger.awaitProgress(50);
             }
-            Rounds.report("the same before", newcomers(cluster, "early"));
+            Figures.report("the same before", newcomers(cluster, "early"));
             int full = systemMachine(cluster);
             Path directory = cluster.postgresDirectory(full);
             SmallDisk.Filler filler = SmallDisk.fill(
                     SmallDisk.seenBy(cluster.node(full).pid(), directory).resolve("filler"));
-            Rounds.report(
+            Figures.report(
                     "disk under the journal full: a new tenant, its database and its first login",
                     newcomers(cluster, "late"));
             for (int i = 0; i < DATABASES; i++) {

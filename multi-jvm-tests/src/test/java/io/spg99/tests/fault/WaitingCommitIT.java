@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Rule W8 from end to end: what may happen, through the Gateway, to a commit that waits for the quorum. */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class WaitingCommitIT {
 

@@ -2,9 +2,11 @@ package io.spg99.tests.fault;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.ProcessSignal;
@@ -24,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The writer dies, or does not die when it should have. */
+@Slow
 @ExtendWith(SharedPlatform.class)
 class WriterFaultsIT {
 
@@ -56,7 +59,7 @@ class WriterFaultsIT {
     }
 
     /** A writer that lived for less waits longer before it is replaced: that is not what is measured. */
-    private static final Duration LIFE = Duration.ofSeconds(Rounds.all() ? 11 : 0);
+    private static final Duration LIFE = Duration.ofSeconds(Rounds.of(0, 11));
 
     private static final long READY_LIMIT_MILLIS = 3000;
 
@@ -83,9 +86,9 @@ class WriterFaultsIT {
             }
             ledger.stop();
             ledger.verify();
-            Rounds.report("next generation ready after a killed " + victim, ready);
+            Figures.report("next generation ready after a killed " + victim, ready);
             System.out.println("[figures] clients were told, killed " + victim + ": " + ledger.failures());
-            assertTrue(Rounds.median(ready) < READY_LIMIT_MILLIS, "median=" + Rounds.median(ready));
+            assertTrue(Figures.median(ready) < READY_LIMIT_MILLIS, "median=" + Figures.median(ready));
         }
     }
 
@@ -136,7 +139,7 @@ class WriterFaultsIT {
                 Awaitility.await("the old writer ends itself")
                         .atMost(Duration.ofSeconds(10))
                         .until(() -> PostgresProcesses.workingIn(away).isEmpty());
-                Rounds.report("an old writer's end after it thawed", Platform.millisSince(thawed));
+                Figures.report("an old writer's end after it thawed", Platform.millisSince(thawed));
                 assertFailed(commit);
             } finally {
                 for (long pid : PostgresProcesses.workingIn(elsewhere)) {
@@ -152,9 +155,9 @@ class WriterFaultsIT {
 
     /** Nobody notices that it hangs; but whoever stops it need not wait for it. */
     @Test
+    @LongRunning
     void givenAFrozenWriter_whenTheDatabaseIsStopped_thenItIsEndedByForceAndNothingIsLost(Platform platform)
             throws Exception {
-        assumeTrue(Rounds.all(), "takes as long as an orderly stop may take: mvn verify -Plong");
         TestDatabase database = platform.createDatabase();
         try (Ledger ledger = database.openLedger(4, 100)) {
             for (long pid : database.processes()) {
@@ -164,7 +167,7 @@ class WriterFaultsIT {
             long begin = System.nanoTime();
             platform.dev().api().post("/v2/tenants/" + database.tenant() + "/dbs/" + database.name() + "/stop", "");
             database.awaitReadyAfter(generation);
-            Rounds.report("next generation ready after the stop of a frozen writer", Platform.millisSince(begin));
+            Figures.report("next generation ready after the stop of a frozen writer", Platform.millisSince(begin));
             ledger.awaitProgress(100);
             ledger.stop();
             ledger.verify();

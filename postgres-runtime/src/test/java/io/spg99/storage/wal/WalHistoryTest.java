@@ -3,6 +3,7 @@ package io.spg99.storage.wal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.spg99.testing.rules.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
@@ -51,7 +52,7 @@ class WalHistoryTest {
         });
     }
 
-    @Property
+    @Property(seed = Seed.FIXED)
     void upToKeepsTheWriterOfEveryByteAndNoEmptyTerm(@ForAll("wals") Wal wal) {
         WalHistory cut = wal.history().upTo(wal.end());
         for (long at = BEGIN.value(); at < wal.end().value(); at++) {
@@ -62,7 +63,7 @@ class WalHistoryTest {
         }
     }
 
-    @Property
+    @Property(seed = Seed.FIXED)
     void commonEndIsWhereTheWritersDiffer(@ForAll("wals") Wal a, @ForAll("wals") Wal b) {
         WalHistory mine = a.history().upTo(a.end());
         WalHistory theirs = b.history().upTo(b.end());
@@ -83,7 +84,7 @@ class WalHistoryTest {
         return terms;
     }
 
-    @Property
+    @Property(seed = Seed.FIXED)
     void aSegmentsFileIsOfTheNewestGenerationThatBeginsInOrBeforeIt(@ForAll("wals") Wal wal) {
         WalHistory history = wal.history().upTo(wal.end());
         for (long segment = 1; segment <= 4; segment++) {
@@ -92,7 +93,7 @@ class WalHistoryTest {
         }
     }
 
-    @Property
+    @Property(seed = Seed.FIXED)
     void lsnsSurviveTheirText(@ForAll long value) {
         assertEquals(new Lsn(value), Lsn.parse(new Lsn(value).toString()));
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
+import io.spg99.testing.rules.Slow;
 import java.io.EOFException;
 import java.io.File;
 import java.io.FileNotFoundException;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Against a server that speaks S3's protocol, in a process of its own. That of two who write one name at the same moment only
  * one succeeds is S3's word; this server looks first and writes then.
  */
+@Slow
 class S3ObjectStoreTest {
 
     @TempDir

@@ -14,6 +14,10 @@ import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -39,9 +43,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** Snapshots by real PostgreSQL over the WAL of real writers. */
+@Slow
 class RedoWorkerTest {
 
     private static TestTimelines timelines;
@@ -146,15 +150,15 @@ class RedoWorkerTest {
     }
 
     /**
-     * {@code -Dspg99.generations=30} for the long round; the seed of a failure is in its message. The cache is far smaller than the
+     * The seed of a failure is in its message. The cache is far smaller than the
      * database, and the generations go over to snapshots of what they write themselves.
      */
     @Test
     void givenGenerationsStoppedAndKilledAtWork_whenSnapshotsAreTakenNowAndThen_thenNothingIsLost() throws Exception {
-        int generations = Integer.getInteger("spg99.generations", 4);
-        long seed = Long.getLong("spg99.seed", System.nanoTime());
+        int generations = Rounds.of(4, 30);
+        long seed = Seed.get();
         Random random = new Random(seed);
-        Rounds rounds = new Rounds(seed);
+        SnapshotRuns rounds = new SnapshotRuns(seed);
         TestTimelines.Timeline timeline = rounds.timeline;
         try {
             for (int round = 0; round <= generations; round++) {
@@ -200,7 +204,7 @@ class RedoWorkerTest {
     }
 
     /** One timeline and what must be there. */
-    private static final class Rounds {
+    private static final class SnapshotRuns {
         final TestTimelines.Timeline timeline = timelines.timeline();
         final Load load = new Load(timeline);
         final Workload workload;
@@ -215,7 +219,7 @@ class RedoWorkerTest {
         int goneOver;
         int killed;
 
-        Rounds(long seed) throws IOException {
+        SnapshotRuns(long seed) throws IOException {
             workload = new Workload(seed);
             if (ReadThroughLibrary.install(timelines.root.resolve("native")).isPresent()) {
                 timeline.limitCache(8);
@@ -225,7 +229,7 @@ class RedoWorkerTest {
         /** @param lost the Pageserver's directory is deleted while it is at work; an empty one follows it */
         void snapshot(RedoJob job, boolean lost) throws Exception {
             if (lost) {
-                loseDirectory(worker, timeline, job, !Boolean.getBoolean("spg99.long") || killed % 2 == 0);
+                loseDirectory(worker, timeline, job, !Rounds.all() || killed % 2 == 0);
                 worker = timelines.redoWorker(timelines.objects);
             }
             snapshots += worker.advance(job).newest().isPresent() ? 1 : 0;
@@ -386,7 +390,7 @@ class RedoWorkerTest {
     }
 
     private static List<FailingStore> failingStores(FailingStore whole) {
-        boolean all = Boolean.getBoolean("spg99.long");
+        boolean all = Rounds.all();
         List<FailingStore> stores = new ArrayList<>();
         for (int i = 0; i < whole.calls() * 2; i += all ? 1 : (whole.calls() / 2) | 1) {
             stores.add(new FailingStore(timelines.objects, false, i / 2 + 1, i % 2 == 1));
@@ -405,7 +409,7 @@ class RedoWorkerTest {
         FailingStore whole = FailingStore.none(timelines.objects);
         Manifest expected = timelines.redoWorker(whole).advance(job).newest().orElseThrow();
         Map<String, String> content = files(timeline, whole, expected);
-        int rounds = Boolean.getBoolean("spg99.long") ? 30 : 3;
+        int rounds = Rounds.of(3, 30);
         int failed = 0;
         Random random = new Random(rounds);
         for (int round = 0; round < rounds; round++) {
@@ -642,7 +646,7 @@ class RedoWorkerTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "spg99.long", matches = "true")
+    @LongRunning
     void givenARelationOfMoreThanAGigabyteAndFiftyThousandSmallOnes_whenSnapshotsAreTaken_thenNothingIsLost()
             throws Exception {
         TestTimelines.Timeline timeline = timelines.timeline();

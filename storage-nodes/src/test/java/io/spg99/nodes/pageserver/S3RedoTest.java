@@ -8,6 +8,7 @@ import io.spg99.storage.object.S3Settings;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.socket.FreePort;
+import io.spg99.testing.rules.LongRunning;
 import java.io.File;
 import java.net.InetAddress;
 import java.net.URI;
@@ -22,11 +23,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redo and computes with object storage behind S3's protocol, by a server in a process of its own. */
-@EnabledIfSystemProperty(named = "spg99.long", matches = "true")
+@LongRunning
 class S3RedoTest {
 
     @TempDir

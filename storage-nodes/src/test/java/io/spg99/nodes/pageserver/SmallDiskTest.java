@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotRetention;
+import io.spg99.testing.rules.Slow;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Real computes whose cache holds less than what they write: the rest is given back when a snapshot has it. */
+@Slow
 class SmallDiskTest {
 
     private static TestTimelines timelines;

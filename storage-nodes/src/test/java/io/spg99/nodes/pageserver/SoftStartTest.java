@@ -20,6 +20,7 @@ import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Real computes that start on a snapshot with hardly anything on their disk, and what may be missing then. */
+@Slow
 class SoftStartTest {
 
     private static TestTimelines timelines;

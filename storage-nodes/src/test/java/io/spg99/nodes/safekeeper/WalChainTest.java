@@ -27,6 +27,7 @@ import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Real PostgreSQL writers over three Safekeepers and their quorum. */
+@Slow
 class WalChainTest {
 
     private static final SafekeeperId SK1 = SafekeeperId.ALL.get(0);

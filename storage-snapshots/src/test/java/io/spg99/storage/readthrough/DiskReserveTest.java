@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** What one database sorts gives way to the WAL of all others on the same disk. */
+@Slow
 class DiskReserveTest {
 
     private static final int MEGABYTE = 1 << 20;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stock PostgreSQL over a directory that holds only what it must have to start; all else is read through. */
+@Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReadThroughPostgresTest {
 

@@ -1,0 +1,70 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A data directory goes from the previous release to this build and back. {@code ClusterIT} upgrades a cluster. */
+@Slow
+class UpgradeIT {
+
+    private Path directory;
+
+    @BeforeEach
+    void makeDirectory() throws IOException {
+        directory = DevProcess.temporaryDirectory();
+    }
+
+    @AfterEach
+    void removeDirectory() throws IOException {
+        FileTree.delete(directory);
+    }
+
+    @Test
+    void givenADirectoryOfThePreviousRelease_whenThisBuildAndThenThatReleaseOpenIt_thenEveryCommitIsThere()
+            throws Exception {
+        String previous = InstalledTools.previousRelease();
+        Path data = directory.resolve("data");
+        Ledger stopped;
+        Ledger killed;
+        try (DevProcess old = DevProcess.startOtherBuild(previous, data)) {
+            stopped = fill(old, "stopped");
+            old.api().stop(old.get("tenant"), "stopped");
+            killed = fill(old, "killed");
+            old.kill();
+        }
+        Ledger later;
+        try (DevProcess dev = DevProcess.start(data)) {
+            stopped.at(dev.jdbcUrl("stopped")).verify();
+            killed.at(dev.jdbcUrl("killed")).verify();
+            later = fill(dev, "later");
+        }
+        try (DevProcess old = DevProcess.startOtherBuild(previous, data)) {
+            stopped.at(old.jdbcUrl("stopped")).verify();
+            killed.at(old.jdbcUrl("killed")).verify();
+            later.at(old.jdbcUrl("later")).verify();
+        }
+    }
+
+    /** Creates a database and commits transfers in it. The ledger that is returned has no clients left. */
+    private static Ledger fill(DevProcess dev, String database) throws Exception {
+        String path = "/v2/tenants/" + dev.get("tenant") + "/dbs";
+        assertEquals(
+                201, dev.api().post(path, "{\"name\":\"" + database + "\"}").status());
+        try (Ledger ledger = new Ledger(dev.jdbcUrl(database), dev.user(), dev.password())) {
+            ledger.createTable();
+            ledger.start(2);
+            ledger.awaitProgress(50);
+            ledger.stop();
+            return ledger;
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** What holds for the tests of every module. CONTRIBUTING.md describes the tiers. */
+@NullMarked
+package io.spg99.testing.rules;
+
+import org.jspecify.annotations.NullMarked;

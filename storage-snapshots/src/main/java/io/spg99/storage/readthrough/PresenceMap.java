@@ -12,7 +12,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 
@@ -46,6 +50,9 @@ final class PresenceMap {
     static final int CUT = 2;
     static final int DIRTY = 4;
     static final int READABLE = 8;
+
+    /** The state of a block that was changed locally and has not been used since the last pass of eviction. */
+    static final int DIRTY_UNUSED = READABLE | DIRTY;
 
     /** What a file's name stands for. */
     static final int ABSENT = 0;
@@ -270,6 +277,15 @@ final class PresenceMap {
         return -1;
     }
 
+    /** Returns the index of a file that must be listed. */
+    int require(RelationFile file) {
+        int index = indexOf(file);
+        if (index < 0) {
+            throw new IllegalArgumentException("file is not in the presence map: file=" + file);
+        }
+        return index;
+    }
+
     int place(int index) {
         return (int) WORD.getVolatile(bytes, entry(index) + PLACE_OFFSET);
     }
@@ -307,6 +323,111 @@ final class PresenceMap {
     /** Blocks that reads found local, up to some hundreds less for each running process. */
     long hits() {
         return (long) LONG.getVolatile(bytes, HITS_OFFSET);
+    }
+
+    /** Records that a file is in the data directory, and gives those of the blocks that are missing a new state. */
+    void markPresent(int index, int first, int count, int state) {
+        changePlace(index, ABSENT, HERE);
+        for (int block = first; block < first + count; block++) {
+            change(index, block, MISSING, state);
+        }
+    }
+
+    /** Releases the blocks that an earlier agent had claimed when it ended. */
+    void releaseAgentClaims() {
+        for (int file = 0; file < files(); file++) {
+            int extent = extent(file);
+            for (int block = 0; block < extent; block++) {
+                change(file, block, FILLING, MISSING);
+                change(file, block, CHECKING, DIRTY_UNUSED);
+            }
+        }
+    }
+
+    /** Returns the listed files that are not in the data directory yet. */
+    List<RelationFile> absent() {
+        List<RelationFile> absent = new ArrayList<>();
+        for (int file = 0; file < listed; file++) {
+            int place = place(file);
+            if (place == ABSENT || place == CREATING) {
+                absent.add(file(file));
+            }
+        }
+        return absent;
+    }
+
+    /** Returns the listed blocks that may differ from the source, or empty if the file is not listed or not here. */
+    Optional<BitSet> changed(RelationFile file) {
+        int index = indexOf(file);
+        if (index < 0 || place(index) != HERE) {
+            return Optional.empty();
+        }
+        BitSet changed = new BitSet(blocks(index));
+        for (int block = 0; block < blocks(index); block++) {
+            changed.set(block, isChanged(state(index, block)));
+        }
+        return Optional.of(changed);
+    }
+
+    private static boolean isChanged(int state) {
+        return state == CHECKING || ((state & READABLE) != 0 && (state & (DIRTY | CUT)) != 0);
+    }
+
+    /** Whether a listed block of the file may differ from the source. */
+    boolean hasChangedBlocks(int file) {
+        for (int block = 0; block < blocks(file); block++) {
+            if (isChanged(state(file, block))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether a block from {@code first} on is missing or may be evicted, so that the source must have it. */
+    boolean needsSourceFrom(int file, int first) {
+        int extent = extent(file);
+        for (int block = first; block < extent; block++) {
+            if (!isChanged(state(file, block))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns at most {@code most} local blocks that have been read or written, in the order of the files. */
+    List<BlockRange> used(int most) {
+        List<BlockRange> ranges = new ArrayList<>();
+        int left = most;
+        for (int file = 0; file < files() && left > 0; file++) {
+            if (place(file) == HERE) {
+                left = addUsed(file, left, ranges);
+            }
+        }
+        return ranges;
+    }
+
+    /** Adds to {@code ranges}, and returns how many more blocks may be added. */
+    private int addUsed(int file, int most, List<BlockRange> ranges) {
+        int left = most;
+        int blocks = extent(file);
+        int first = 0;
+        while (first < blocks && left > 0) {
+            int end = first;
+            while (end < blocks && end - first < left && isUsed(state(file, end))) {
+                end++;
+            }
+            if (end > first) {
+                ranges.add(new BlockRange(file(file), first, end - first));
+                left -= end - first;
+            }
+            first = end + 1;
+        }
+        return left;
+    }
+
+    private static boolean isUsed(int state) {
+        int used = READABLE | USED;
+        return (state & used) == used && (state & CUT) == 0;
     }
 
     private static int entry(int index) {

@@ -87,9 +87,6 @@ public final class ReadThrough implements AutoCloseable {
     /** Fetches at once for {@link #fetch}: the reads of PostgreSQL come first. */
     private static final int BACKGROUND = 4;
 
-    /** A block that was changed here and not used since the eviction last looked. */
-    private static final int DIRTY = PresenceMap.READABLE | PresenceMap.DIRTY;
-
     /** Evicts down to 15/16 of the limit, so that it has not to be done for every block. */
     private static final int EVICTION_SHARE = 16;
 
@@ -282,13 +279,7 @@ public final class ReadThrough implements AutoCloseable {
             Path pgdata, Path shared, OsUser user, BlockSource source, ReadThroughSettings settings)
             throws IOException {
         PresenceMap map = PresenceMap.open(shared.resolve(MAP));
-        for (int file = 0; file < map.files(); file++) {
-            int extent = map.extent(file);
-            for (int block = 0; block < extent; block++) {
-                map.change(file, block, PresenceMap.FILLING, PresenceMap.MISSING);
-                map.change(file, block, PresenceMap.CHECKING, DIRTY);
-            }
-        }
+        map.releaseAgentClaims();
         return serve(pgdata, shared, user, map, source, settings);
     }
 
@@ -321,7 +312,7 @@ public final class ReadThrough implements AutoCloseable {
      * @param blocks whole ones
      */
     public void put(RelationFile file, int first, ByteBuffer blocks) throws IOException {
-        int index = require(file);
+        int index = map.require(file);
         int count = blocks.remaining() / RelationFile.BLOCK;
         int start = blocks.position();
         for (int i = 0; i < count; i++) {
@@ -345,18 +336,18 @@ public final class ReadThrough implements AutoCloseable {
     public void adopt(RelationFile file) {
         int index = map.indexOf(file);
         if (index >= 0) {
-            markAll(index, 0, map.blocks(index), PresenceMap.READABLE | PresenceMap.DIRTY);
+            map.markPresent(index, 0, map.blocks(index), PresenceMap.READABLE | PresenceMap.DIRTY);
         }
     }
 
     /** Takes blocks, as the source has them, of a file of the right size that is in the data directory, before PostgreSQL starts. */
     public void present(BlockRange range) {
-        markAll(require(range.file()), range.first(), range.count(), PresenceMap.READABLE);
+        map.markPresent(map.require(range.file()), range.first(), range.count(), PresenceMap.READABLE);
     }
 
     /** The file is in the data directory, of the right size; its blocks are missing until somebody brings them. */
     public void present(RelationFile file) {
-        markAll(require(file), 0, 0, PresenceMap.READABLE);
+        map.markPresent(map.require(file), 0, 0, PresenceMap.READABLE);
     }
 
     /**
@@ -368,21 +359,10 @@ public final class ReadThrough implements AutoCloseable {
     public void readInImage(Path image, List<BlockRange> ranges) throws IOException {
         Files.createSymbolicLink(shared.resolve(IMAGE), image.toAbsolutePath());
         for (BlockRange range : ranges) {
-            int index = require(range.file());
+            int index = map.require(range.file());
             for (int block = range.first(); block < range.first() + range.count(); block++) {
                 map.change(index, block, PresenceMap.MISSING, PresenceMap.IN_IMAGE);
             }
-        }
-    }
-
-    private void markAll(int index, int first, int count, int state) {
-        markAll(map, index, first, count, state);
-    }
-
-    private static void markAll(PresenceMap map, int index, int first, int count, int state) {
-        map.changePlace(index, PresenceMap.ABSENT, PresenceMap.HERE);
-        for (int block = first; block < first + count; block++) {
-            map.change(index, block, PresenceMap.MISSING, state);
         }
     }
 
@@ -393,22 +373,15 @@ public final class ReadThrough implements AutoCloseable {
 
     /** Whether a file that the map lists, and that is there, is not what the source has. */
     public boolean isChanged(RelationFile file) throws IOException {
-        int index = require(file);
+        int index = map.require(file);
         return map.place(index) != PresenceMap.HERE
-                || hasDirty(index)
+                || map.hasChangedBlocks(index)
                 || Files.size(pgdata.resolve(file.path())) != (long) map.blocks(index) * RelationFile.BLOCK;
     }
 
     /** The files that the map lists and that are not in the data directory: they are what the source has. */
     public List<RelationFile> absent() {
-        List<RelationFile> absent = new ArrayList<>();
-        for (int file = 0; file < map.listed(); file++) {
-            int place = map.place(file);
-            if (place == PresenceMap.ABSENT || place == PresenceMap.CREATING) {
-                absent.add(map.file(file));
-            }
-        }
-        return absent;
+        return map.absent();
     }
 
     /**
@@ -417,20 +390,7 @@ public final class ReadThrough implements AutoCloseable {
      * @return empty if the file is not listed, or its name means another one by now
      */
     public Optional<BitSet> changed(RelationFile file) {
-        int index = map.indexOf(file);
-        if (index < 0 || map.place(index) != PresenceMap.HERE) {
-            return Optional.empty();
-        }
-        BitSet changed = new BitSet(map.blocks(index));
-        for (int block = 0; block < map.blocks(index); block++) {
-            changed.set(block, isChanged(map.state(index, block)));
-        }
-        return Optional.of(changed);
-    }
-
-    private static boolean isChanged(int state) {
-        return state == PresenceMap.CHECKING
-                || ((state & PresenceMap.READABLE) != 0 && (state & (PresenceMap.DIRTY | PresenceMap.CUT)) != 0);
+        return map.changed(file);
     }
 
     /**
@@ -453,7 +413,7 @@ public final class ReadThrough implements AutoCloseable {
                 // One that is being made has no state yet, and will get none but dirty ones.
                 int place = map.place(file);
                 boolean mayLack = file < map.listed() ? place != PresenceMap.GONE : place == PresenceMap.HERE;
-                if (mayLack && lacks(sizes.applyAsInt(map.file(file)), file)) {
+                if (mayLack && map.needsSourceFrom(file, sizes.applyAsInt(map.file(file)))) {
                     return false;
                 }
             }
@@ -465,37 +425,10 @@ public final class ReadThrough implements AutoCloseable {
         return true;
     }
 
-    private boolean lacks(int size, int file) {
-        int extent = map.extent(file);
-        for (int block = size; block < extent; block++) {
-            if (!isChanged(map.state(file, block))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** All blocks of a file that the map lists; empty if it has none. */
     public Optional<BlockRange> all(RelationFile file) {
-        int blocks = map.blocks(require(file));
+        int blocks = map.blocks(map.require(file));
         return blocks == 0 ? Optional.empty() : Optional.of(new BlockRange(file, 0, blocks));
-    }
-
-    private int require(RelationFile file) {
-        int index = map.indexOf(file);
-        if (index < 0) {
-            throw new IllegalArgumentException("file is not in the presence map: file=" + file);
-        }
-        return index;
-    }
-
-    private boolean hasDirty(int file) {
-        for (int block = 0; block < map.blocks(file); block++) {
-            if (isChanged(map.state(file, block))) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**
@@ -596,37 +529,7 @@ public final class ReadThrough implements AutoCloseable {
      * @param most number of blocks
      */
     public List<BlockRange> used(int most) {
-        List<BlockRange> ranges = new ArrayList<>();
-        int left = most;
-        for (int file = 0; file < map.files() && left > 0; file++) {
-            if (map.place(file) == PresenceMap.HERE) {
-                left = usedOf(file, left, ranges);
-            }
-        }
-        return ranges;
-    }
-
-    private int usedOf(int file, int most, List<BlockRange> ranges) {
-        int left = most;
-        int blocks = map.extent(file);
-        int first = 0;
-        while (first < blocks && left > 0) {
-            int end = first;
-            while (end < blocks && end - first < left && isUsed(map.state(file, end))) {
-                end++;
-            }
-            if (end > first) {
-                ranges.add(new BlockRange(map.file(file), first, end - first));
-                left -= end - first;
-            }
-            first = end + 1;
-        }
-        return left;
-    }
-
-    private static boolean isUsed(int state) {
-        int used = PresenceMap.READABLE | PresenceMap.USED;
-        return (state & used) == used && (state & PresenceMap.CUT) == 0;
+        return map.used(most);
     }
 
     /** Looks at all states: some milliseconds for each gigabyte of the database. */
@@ -1186,12 +1089,14 @@ public final class ReadThrough implements AutoCloseable {
                     return done;
                 }
                 done += end - block;
-            } else if (sourceEnd != null && map.state(file, block) == DIRTY && mayBeElsewhere(file)) {
+            } else if (sourceEnd != null
+                    && map.state(file, block) == PresenceMap.DIRTY_UNUSED
+                    && mayBeElsewhere(file)) {
                 end = endOfDirty(file, block, extent, (int) Math.min(most - done, MOST_BLOCKS));
                 done += evictChanged(file, block, end, sourceEnd, with);
             } else {
                 map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
-                map.change(file, end, DIRTY | PresenceMap.USED, DIRTY);
+                map.change(file, end, PresenceMap.DIRTY_UNUSED | PresenceMap.USED, PresenceMap.DIRTY_UNUSED);
                 end++;
             }
             block = end;
@@ -1209,7 +1114,7 @@ public final class ReadThrough implements AutoCloseable {
 
     private int endOfDirty(int file, int first, int extent, int most) {
         int end = first;
-        while (end < extent && end - first < most && map.state(file, end) == DIRTY) {
+        while (end < extent && end - first < most && map.state(file, end) == PresenceMap.DIRTY_UNUSED) {
             end++;
         }
         return end;
@@ -1267,10 +1172,10 @@ public final class ReadThrough implements AutoCloseable {
 
     private boolean claimIfSame(int file, int block, FileChannel channel, byte[] ours, byte[] theirs, int theirFirst)
             throws IOException {
-        if (!map.change(file, block, DIRTY, PresenceMap.CHECKING)) {
+        if (!map.change(file, block, PresenceMap.DIRTY_UNUSED, PresenceMap.CHECKING)) {
             return false;
         }
-        int outcome = DIRTY;
+        int outcome = PresenceMap.DIRTY_UNUSED;
         try {
             if (readAt(channel, (long) block * RelationFile.BLOCK, ours)
                     && PageVersion.same(ours, 0, theirs, (block - theirFirst) * RelationFile.BLOCK)) {

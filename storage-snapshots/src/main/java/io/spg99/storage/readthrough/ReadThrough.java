@@ -90,12 +90,6 @@ public final class ReadThrough implements AutoCloseable {
     /** Evicts down to 15/16 of the limit, so that it has not to be done for every block. */
     private static final int EVICTION_SHARE = 16;
 
-    /** A hundredth of a processor at most goes into counting for {@link #recentFigures}. */
-    private static final int COUNTING_SHARE = 100;
-
-    /** PostgreSQL may write blocks of which nothing else is heard. */
-    private static final Duration RECOUNT_UNUSED = Duration.ofMinutes(1);
-
     /** About what that takes; it may be another process, which tells nobody when it is done. */
     private static final Duration MAKING_A_FILE = Duration.ofNanos(200_000);
 
@@ -113,14 +107,8 @@ public final class ReadThrough implements AutoCloseable {
     private final ServerSocketChannel server;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean evicting = new AtomicBoolean();
-    private final AtomicBoolean saidFull = new AtomicBoolean();
     private final AtomicLong sinceEviction = new AtomicLong();
-    private final AtomicLong fetched = new AtomicLong();
-    private final AtomicLong ahead = new AtomicLong();
-    private final AtomicLong evicted = new AtomicLong();
-    private final AtomicLong misses = new AtomicLong();
-    private final AtomicLong waitedNanos = new AtomicLong();
-    private final AtomicLong failed = new AtomicLong();
+    private final CacheStatistics statistics;
 
     // Of the agent's thread alone.
     private final Map<Integer, List<Filling>> fills = new HashMap<>();
@@ -129,9 +117,6 @@ public final class ReadThrough implements AutoCloseable {
     private boolean foreseeing;
 
     private volatile boolean closed;
-
-    /** What {@link #recentFigures} goes by; null before its first call. */
-    private @Nullable Count lastCount;
 
     /** Held by who evicts, and who changes the source that says what may be evicted. */
     private final Object evictionLock = new Object();
@@ -143,9 +128,6 @@ public final class ReadThrough implements AutoCloseable {
 
     /** Nothing is evicted any more: the file system cannot give parts of files back. */
     private boolean withoutHoles;
-
-    /** How many blocks were in which state, when that was known, what it took to find out, and {@link #activity} before it. */
-    private record Count(long resident, long dirty, long total, long atNanos, long tookNanos, long activity) {}
 
     /** One request to the source. */
     private static final class Fill {
@@ -229,6 +211,7 @@ public final class ReadThrough implements AutoCloseable {
         this.settings = settings;
         this.selector = selector;
         this.server = server;
+        this.statistics = new CacheStatistics(pgdata, map);
     }
 
     /**
@@ -534,69 +517,15 @@ public final class ReadThrough implements AutoCloseable {
 
     /** Looks at all states: some milliseconds for each gigabyte of the database. */
     public ReadThroughFigures figures() {
-        return figures(count());
+        return statistics.figures();
     }
 
     /**
      * As {@link #figures}, at a small part of the cost: blocks are counted again only when the last count was long ago, and seldom while
      * nobody uses them.
      */
-    public synchronized ReadThroughFigures recentFigures() {
-        Count last = lastCount;
-        if (last == null || isOld(last)) {
-            last = count();
-            lastCount = last;
-        }
-        return figures(last);
-    }
-
-    private boolean isOld(Count count) {
-        long age = System.nanoTime() - count.atNanos;
-        return age > COUNTING_SHARE * count.tookNanos
-                && (count.activity != activity() || age > RECOUNT_UNUSED.toNanos());
-    }
-
-    /** Differs once blocks were read, brought or evicted. */
-    private long activity() {
-        return map.hits() + misses.get() + fetched.get() + evicted.get();
-    }
-
-    private Count count() {
-        if (map.isFull() && saidFull.compareAndSet(false, true)) {
-            LOG.warn("presence map is full, what is written now stays on the disk until the end: pgdata={}", pgdata);
-        }
-        long activity = activity();
-        long began = System.nanoTime();
-        long resident = 0;
-        long dirty = 0;
-        long total = 0;
-        for (int file = 0; file < map.files(); file++) {
-            total += map.blocks(file);
-            int extent = map.extent(file);
-            for (int block = 0; block < extent; block++) {
-                int state = map.state(file, block);
-                if ((state & PresenceMap.READABLE) != 0 && (state & PresenceMap.CUT) == 0) {
-                    resident++;
-                    dirty += (state & PresenceMap.DIRTY) == 0 ? 0 : 1;
-                }
-            }
-        }
-        long ended = System.nanoTime();
-        return new Count(resident, dirty, total, ended, ended - began, activity);
-    }
-
-    private ReadThroughFigures figures(Count count) {
-        return new ReadThroughFigures(
-                map.hits(),
-                misses.get(),
-                Duration.ofNanos(waitedNanos.get()),
-                fetched.get(),
-                ahead.get(),
-                failed.get(),
-                evicted.get(),
-                count.resident,
-                count.dirty,
-                count.total);
+    public ReadThroughFigures recentFigures() {
+        return statistics.recentFigures();
     }
 
     // Requests
@@ -726,10 +655,7 @@ public final class ReadThrough implements AutoCloseable {
         connection.waiting = true;
         need.answer.thenAccept(there -> {
             connection.waiting = false;
-            waitedNanos.addAndGet(System.nanoTime() - need.startNanos);
-            if (!there) {
-                failed.incrementAndGet();
-            }
+            statistics.countWait(System.nanoTime() - need.startNanos, there);
             ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
             status.putInt(there ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
             try {
@@ -743,7 +669,7 @@ public final class ReadThrough implements AutoCloseable {
         });
         for (int block = first; block < first + count; block++) {
             if (map.state(file, block) <= PresenceMap.FILLING) {
-                misses.incrementAndGet();
+                statistics.countMiss();
             }
         }
         process(need);
@@ -815,7 +741,7 @@ public final class ReadThrough implements AutoCloseable {
             need.pending++;
             fill.waiting.add(need);
         } else {
-            ahead.addAndGet(count);
+            statistics.countReadAhead(count);
         }
         List<BlockRange> ranges = new ArrayList<>(fill.pieces.size());
         for (Piece piece : fill.pieces) {
@@ -858,7 +784,7 @@ public final class ReadThrough implements AutoCloseable {
         } catch (IOException e) {
             throw new CompletionException(e);
         }
-        fetched.addAndGet(fill.count);
+        statistics.countFetched(fill.count);
         sinceEviction.addAndGet(fill.count);
     }
 
@@ -1064,7 +990,7 @@ public final class ReadThrough implements AutoCloseable {
                     evictionHand = (evictionHand + 1) % Math.max(1, map.files());
                 }
             }
-            evicted.addAndGet(done);
+            statistics.countEvicted(done);
             return done;
         }
     }

@@ -1,0 +1,140 @@
+package io.spg99.storage.readthrough;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts what the agent of one data directory does, and how many blocks are local. Any thread may call it. The monitor
+ * guards only the last count, and no other lock is taken while it is held.
+ */
+final class CacheStatistics {
+
+    /** All parts of the agent log under one name. */
+    private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
+
+    /** {@link #recentFigures} spends at most one hundredth of a CPU on counting. */
+    private static final int COUNTING_SHARE = 100;
+
+    /** An idle cache is counted this often, because PostgreSQL can write blocks without changing any counter. */
+    private static final Duration RECOUNT_WHEN_IDLE = Duration.ofMinutes(1);
+
+    /**
+     * The result of one scan of the map, in blocks.
+     *
+     * @param atNanos   when the scan ended
+     * @param tookNanos how long it took
+     * @param activity  the value of {@link CacheStatistics#activity()} before it
+     */
+    private record Count(long resident, long dirty, long total, long atNanos, long tookNanos, long activity) {}
+
+    private final Path pgdata;
+    private final PresenceMap map;
+    private final AtomicBoolean warnedOfFullMap = new AtomicBoolean();
+    private final AtomicLong fetched = new AtomicLong();
+    private final AtomicLong readAhead = new AtomicLong();
+    private final AtomicLong evicted = new AtomicLong();
+    private final AtomicLong misses = new AtomicLong();
+    private final AtomicLong waitedNanos = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
+
+    /** Null until {@link #recentFigures} is first called. */
+    private @Nullable Count lastCount;
+
+    CacheStatistics(Path pgdata, PresenceMap map) {
+        this.pgdata = pgdata;
+        this.map = map;
+    }
+
+    void countMiss() {
+        misses.incrementAndGet();
+    }
+
+    /** Counts one wait of a PostgreSQL process for blocks. */
+    void countWait(long nanos, boolean succeeded) {
+        waitedNanos.addAndGet(nanos);
+        if (!succeeded) {
+            failed.incrementAndGet();
+        }
+    }
+
+    void countReadAhead(int blocks) {
+        readAhead.addAndGet(blocks);
+    }
+
+    void countFetched(int blocks) {
+        fetched.addAndGet(blocks);
+    }
+
+    void countEvicted(long blocks) {
+        evicted.addAndGet(blocks);
+    }
+
+    /** Scans the whole map. */
+    ReadThroughFigures figures() {
+        return figures(count());
+    }
+
+    /** Scans the map only if the last count is stale. */
+    synchronized ReadThroughFigures recentFigures() {
+        Count last = lastCount;
+        if (last == null || isStale(last)) {
+            last = count();
+            lastCount = last;
+        }
+        return figures(last);
+    }
+
+    private boolean isStale(Count count) {
+        long age = System.nanoTime() - count.atNanos;
+        return age > COUNTING_SHARE * count.tookNanos
+                && (count.activity != activity() || age > RECOUNT_WHEN_IDLE.toNanos());
+    }
+
+    /** Returns a number that changes whenever blocks are read, fetched or evicted. */
+    private long activity() {
+        return map.hits() + misses.get() + fetched.get() + evicted.get();
+    }
+
+    private Count count() {
+        if (map.isFull() && warnedOfFullMap.compareAndSet(false, true)) {
+            LOG.warn("presence map is full, what is written now stays on the disk until the end: pgdata={}", pgdata);
+        }
+        long activity = activity();
+        long began = System.nanoTime();
+        long resident = 0;
+        long dirty = 0;
+        long total = 0;
+        for (int file = 0; file < map.files(); file++) {
+            total += map.blocks(file);
+            int extent = map.extent(file);
+            for (int block = 0; block < extent; block++) {
+                int state = map.state(file, block);
+                if ((state & PresenceMap.READABLE) != 0 && (state & PresenceMap.CUT) == 0) {
+                    resident++;
+                    dirty += (state & PresenceMap.DIRTY) == 0 ? 0 : 1;
+                }
+            }
+        }
+        long ended = System.nanoTime();
+        return new Count(resident, dirty, total, ended, ended - began, activity);
+    }
+
+    private ReadThroughFigures figures(Count count) {
+        return new ReadThroughFigures(
+                map.hits(),
+                misses.get(),
+                Duration.ofNanos(waitedNanos.get()),
+                fetched.get(),
+                readAhead.get(),
+                failed.get(),
+                evicted.get(),
+                count.resident,
+                count.dirty,
+                count.total);
+    }
+}

@@ -3,7 +3,6 @@ package io.spg99.storage.readthrough;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -17,8 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -39,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -90,12 +86,9 @@ public final class ReadThrough implements AutoCloseable {
     /** Evicts down to 15/16 of the limit, so that it has not to be done for every block. */
     private static final int EVICTION_SHARE = 16;
 
-    /** About what that takes; it may be another process, which tells nobody when it is done. */
-    private static final Duration MAKING_A_FILE = Duration.ofNanos(200_000);
-
     private final Path pgdata;
     private final Path shared;
-    private final OsUser user;
+    private final BlockFiles files;
     private final PresenceMap map;
     private volatile BlockSource source;
 
@@ -144,20 +137,8 @@ public final class ReadThrough implements AutoCloseable {
 
         Fill(List<Piece> pieces, @Nullable Need owner) {
             this.pieces = pieces;
-            this.count = pieces.stream().mapToInt(Piece::count).sum();
+            this.count = Piece.blocks(pieces);
             this.owner = owner;
-        }
-    }
-
-    /** Blocks of one file that follow each other. */
-    private record Piece(int file, int first, int count) {
-
-        int end() {
-            return first + count;
-        }
-
-        boolean covers(int block) {
-            return block >= first && block < end();
         }
     }
 
@@ -205,7 +186,7 @@ public final class ReadThrough implements AutoCloseable {
             ServerSocketChannel server) {
         this.pgdata = pgdata;
         this.shared = shared;
-        this.user = user;
+        this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.map = map;
         this.source = source;
         this.settings = settings;
@@ -303,7 +284,7 @@ public final class ReadThrough implements AutoCloseable {
                 ByteBuffer block = blocks.slice(start + i * RelationFile.BLOCK, RelationFile.BLOCK);
                 int outcome = PresenceMap.MISSING;
                 try {
-                    write(index, first + i, block);
+                    files.write(index, first + i, block);
                     outcome = PresenceMap.READABLE;
                 } finally {
                     map.change(index, first + i, PresenceMap.FILLING, outcome);
@@ -423,7 +404,7 @@ public final class ReadThrough implements AutoCloseable {
         List<BlockRange> all = new ArrayList<>();
         for (int file = 0; file < map.listed(); file++) {
             try {
-                materialise(file);
+                files.createIfAbsent(file);
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
@@ -690,11 +671,11 @@ public final class ReadThrough implements AutoCloseable {
         List<Piece> claimed = new ArrayList<>();
         int count = 0;
         for (Piece piece : wanted) {
-            int block = piece.first;
+            int block = piece.first();
             while (block < piece.end()) {
-                int state = map.state(piece.file, block);
+                int state = map.state(piece.file(), block);
                 if (state == PresenceMap.FILLING) {
-                    Filling running = need == null ? null : fillingOf(piece.file, block);
+                    Filling running = need == null ? null : fillingOf(piece.file(), block);
                     if (running != null && need != null) {
                         need.pending++;
                         running.fill.waiting.add(need);
@@ -706,9 +687,9 @@ public final class ReadThrough implements AutoCloseable {
                 } else if (need == null && blocksUnderWay + count >= MOST_AHEAD) {
                     block = piece.end();
                 } else {
-                    int end = endOfClaim(piece.file, block, Math.min(piece.end(), block + MOST_BLOCKS - count));
+                    int end = endOfClaim(piece.file(), block, Math.min(piece.end(), block + MOST_BLOCKS - count));
                     if (end > block) { // else somebody was faster: look again
-                        claimed.add(new Piece(piece.file, block, end - block));
+                        claimed.add(new Piece(piece.file(), block, end - block));
                         count += end - block;
                         block = end;
                     }
@@ -745,8 +726,8 @@ public final class ReadThrough implements AutoCloseable {
         }
         List<BlockRange> ranges = new ArrayList<>(fill.pieces.size());
         for (Piece piece : fill.pieces) {
-            fills.computeIfAbsent(piece.file, key -> new ArrayList<>(1)).add(new Filling(piece, fill));
-            ranges.add(new BlockRange(map.file(piece.file), piece.first, piece.count));
+            fills.computeIfAbsent(piece.file(), key -> new ArrayList<>(1)).add(new Filling(piece, fill));
+            ranges.add(new BlockRange(map.file(piece.file()), piece.first(), piece.count()));
         }
         blocksUnderWay += count;
         CompletionStage<ByteBuffer> bytes;
@@ -764,8 +745,8 @@ public final class ReadThrough implements AutoCloseable {
                 .whenComplete((nothing, e) -> {
                     int outcome = e == null ? PresenceMap.READABLE : PresenceMap.MISSING;
                     for (Piece piece : fill.pieces) {
-                        for (int block = piece.first; block < piece.end(); block++) {
-                            map.change(piece.file, block, PresenceMap.FILLING, outcome);
+                        for (int block = piece.first(); block < piece.end(); block++) {
+                            map.change(piece.file(), block, PresenceMap.FILLING, outcome);
                         }
                     }
                     submit(() -> onFilled(fill, e));
@@ -780,7 +761,7 @@ public final class ReadThrough implements AutoCloseable {
                     "source gave other blocks: expectedBytes=" + expected + " actual=" + content.remaining());
         }
         try {
-            write(fill.pieces, content);
+            files.write(fill.pieces, content);
         } catch (IOException e) {
             throw new CompletionException(e);
         }
@@ -792,8 +773,8 @@ public final class ReadThrough implements AutoCloseable {
         blocksUnderWay -= fill.count;
         int last = -1;
         for (Piece piece : fill.pieces) {
-            if (piece.file != last) {
-                last = piece.file;
+            if (piece.file() != last) {
+                last = piece.file();
                 fills.computeIfPresent(last, (file, others) -> {
                     others.removeIf(filling -> filling.fill == fill);
                     return others.isEmpty() ? null : others;
@@ -848,8 +829,8 @@ public final class ReadThrough implements AutoCloseable {
     /** The first of them, and how many there are. */
     private String text(List<Piece> pieces) {
         Piece first = pieces.getFirst();
-        int count = pieces.stream().mapToInt(Piece::count).sum();
-        return "file=" + map.file(first.file).path() + " first=" + first.first + " count=" + count;
+        int count = Piece.blocks(pieces);
+        return "file=" + map.file(first.file()).path() + " first=" + first.first() + " count=" + count;
     }
 
     /** On the agent's thread, after a pause. */
@@ -871,66 +852,6 @@ public final class ReadThrough implements AutoCloseable {
     private void submit(Runnable task) {
         tasks.add(task);
         selector.wakeup();
-    }
-
-    // Files
-
-    private void write(int file, int first, ByteBuffer content) throws IOException {
-        write(List.of(new Piece(file, first, content.remaining() / RelationFile.BLOCK)), content);
-    }
-
-    private void write(List<Piece> pieces, ByteBuffer content) throws IOException {
-        Map<Integer, FileChannel> open = new HashMap<>();
-        try {
-            for (Piece piece : pieces) {
-                FileChannel channel = open.get(piece.file);
-                if (channel == null) {
-                    materialise(piece.file);
-                    Path path = pgdata.resolve(map.file(piece.file).path());
-                    channel = FileChannel.open(path, StandardOpenOption.WRITE);
-                    open.put(piece.file, channel);
-                }
-                int length = piece.count * RelationFile.BLOCK;
-                long position = (long) piece.first * RelationFile.BLOCK;
-                ByteBuffer part = content.slice(content.position(), length);
-                while (part.hasRemaining()) {
-                    position += channel.write(part, position);
-                }
-                content.position(content.position() + length);
-            }
-        } finally {
-            for (FileChannel channel : open.values()) {
-                channel.close();
-            }
-        }
-    }
-
-    /** Makes the sparse file unless it is there. If somebody else is making it, waits for that. */
-    private void materialise(int file) throws IOException {
-        long deadline = System.nanoTime() + settings.attemptLimit().toNanos();
-        while (!map.changePlace(file, PresenceMap.ABSENT, PresenceMap.CREATING)) {
-            int place = map.place(file);
-            if (place == PresenceMap.HERE || place == PresenceMap.GONE) {
-                return;
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw new IOException("who makes a file does not finish: file="
-                        + map.file(file).path());
-            }
-            LockSupport.parkNanos(MAKING_A_FILE.toNanos());
-        }
-        Path path = pgdata.resolve(map.file(file).path());
-        int outcome = PresenceMap.ABSENT;
-        try {
-            Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            user.own(path);
-            try (RandomAccessFile sparse = new RandomAccessFile(path.toFile(), "rw")) {
-                sparse.setLength((long) map.blocks(file) * RelationFile.BLOCK);
-            }
-            outcome = PresenceMap.HERE;
-        } finally {
-            map.changePlace(file, PresenceMap.CREATING, outcome);
-        }
     }
 
     // Eviction

@@ -7,15 +7,12 @@ import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -31,11 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,24 +76,16 @@ public final class ReadThrough implements AutoCloseable {
     /** Fetches at once for {@link #fetch}: the reads of PostgreSQL come first. */
     private static final int BACKGROUND = 4;
 
-    /** Evicts down to 15/16 of the limit, so that it has not to be done for every block. */
-    private static final int EVICTION_SHARE = 16;
-
     private final Path pgdata;
     private final Path shared;
     private final BlockFiles files;
     private final PresenceMap map;
-    private volatile BlockSource source;
-
-    /** Where the source ends, once it has been replaced by a newer one: only that may have blocks that were changed here. */
-    private volatile @Nullable Lsn movedTo;
-
+    private final SwitchableSource source;
     private final ReadThroughSettings settings;
     private final Selector selector;
     private final ServerSocketChannel server;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean evicting = new AtomicBoolean();
-    private final AtomicLong sinceEviction = new AtomicLong();
+    private final Evictor evictor;
     private final CacheStatistics statistics;
 
     // Of the agent's thread alone.
@@ -110,17 +95,6 @@ public final class ReadThrough implements AutoCloseable {
     private boolean foreseeing;
 
     private volatile boolean closed;
-
-    /** Held by who evicts, and who changes the source that says what may be evicted. */
-    private final Object evictionLock = new Object();
-
-    /** Of who evicts alone: where it looked last, and its helper, which is started when it is first needed. */
-    private int evictionHand;
-
-    private @Nullable HolePunch punch;
-
-    /** Nothing is evicted any more: the file system cannot give parts of files back. */
-    private boolean withoutHoles;
 
     /** One request to the source. */
     private static final class Fill {
@@ -188,11 +162,12 @@ public final class ReadThrough implements AutoCloseable {
         this.shared = shared;
         this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.map = map;
-        this.source = source;
+        this.source = new SwitchableSource(source);
         this.settings = settings;
         this.selector = selector;
         this.server = server;
         this.statistics = new CacheStatistics(pgdata, map);
+        this.evictor = new Evictor(pgdata, shared, map, this.source, statistics, settings, () -> closed);
     }
 
     /**
@@ -372,21 +347,7 @@ public final class ReadThrough implements AutoCloseable {
      *     truncated or removed right now. A later state will do
      */
     public boolean moveTo(BlockSource newer, Lsn end, ToIntFunction<RelationFile> sizes) {
-        synchronized (evictionLock) {
-            for (int file = 0; file < map.files(); file++) {
-                // One that is being made has no state yet, and will get none but dirty ones.
-                int place = map.place(file);
-                boolean mayLack = file < map.listed() ? place != PresenceMap.GONE : place == PresenceMap.HERE;
-                if (mayLack && map.needsSourceFrom(file, sizes.applyAsInt(map.file(file)))) {
-                    return false;
-                }
-            }
-            source = newer;
-            movedTo = end;
-        }
-        sinceEviction.set(settings.cacheLimit() / RelationFile.BLOCK);
-        evictIfDue();
-        return true;
+        return evictor.switchSource(newer, end, sizes);
     }
 
     /** All blocks of a file that the map lists; empty if it has none. */
@@ -750,7 +711,7 @@ public final class ReadThrough implements AutoCloseable {
                         }
                     }
                     submit(() -> onFilled(fill, e));
-                    evictIfDue();
+                    evictor.evictIfDue();
                 });
     }
 
@@ -766,7 +727,7 @@ public final class ReadThrough implements AutoCloseable {
             throw new CompletionException(e);
         }
         statistics.countFetched(fill.count);
-        sinceEviction.addAndGet(fill.count);
+        evictor.countFetched(fill.count);
     }
 
     private void onFilled(Fill fill, @Nullable Throwable failure) {
@@ -854,35 +815,6 @@ public final class ReadThrough implements AutoCloseable {
         selector.wakeup();
     }
 
-    // Eviction
-
-    private void evictIfDue() {
-        boolean due = sinceEviction.get() > settings.cacheLimit() / RelationFile.BLOCK / EVICTION_SHARE;
-        if (due && !closed && evicting.compareAndSet(false, true)) {
-            Thread.ofPlatform()
-                    .name("readthrough-evict-" + pgdata.getFileName())
-                    .daemon()
-                    .start(this::evictToLimit);
-        }
-    }
-
-    private void evictToLimit() {
-        boolean more = false;
-        try {
-            sinceEviction.set(0);
-            long limit = settings.cacheLimit() / RelationFile.BLOCK;
-            long excess = figures().residentBlocks() - (limit - limit / EVICTION_SHARE);
-            more = excess <= 0 || evict(excess) > 0;
-        } catch (IOException e) {
-            LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
-        } finally {
-            evicting.set(false);
-        }
-        if (more) {
-            evictIfDue(); // what came meanwhile
-        }
-    }
-
     /**
      * Gives back the disk space of blocks that the source has as they are, those first that were not read for longest. What was
      * changed here the source may have since {@link #moveTo}.
@@ -892,217 +824,7 @@ public final class ReadThrough implements AutoCloseable {
      * @throws IOException if the program that does it was not built, or has failed
      */
     public long evict(long blocks) throws IOException {
-        synchronized (evictionLock) {
-            if (withoutHoles) {
-                return 0;
-            }
-            HolePunch with = punch;
-            if (with == null) {
-                Optional<HolePunch> started = HolePunch.start(pgdata, shared);
-                with = started.orElseThrow(
-                        () -> new IOException("the program that gives disk space back was not built"));
-                punch = with;
-            }
-            long done = 0;
-            // Twice round: the first look at a block that was used only says that it must be used again to stay.
-            for (int seen = 0; seen < 2 * map.files() + 1 && done < blocks && !closed && !withoutHoles; seen++) {
-                done += evictFrom(evictionHand, blocks - done, with);
-                if (done < blocks) {
-                    evictionHand = (evictionHand + 1) % Math.max(1, map.files());
-                }
-            }
-            statistics.countEvicted(done);
-            return done;
-        }
-    }
-
-    private long evictFrom(int file, long most, HolePunch with) throws IOException {
-        if (file >= map.files() || map.place(file) != PresenceMap.HERE) {
-            return 0;
-        }
-        Lsn sourceEnd = movedTo;
-        int extent = map.extent(file);
-        long done = 0;
-        int block = 0;
-        while (block < extent && done < most) {
-            int end = block;
-            while (end < extent
-                    && done + end - block < most
-                    && map.change(file, end, PresenceMap.READABLE, PresenceMap.FILLING)) {
-                end++;
-            }
-            if (end > block) {
-                if (!punchOut(file, block, end, with)) {
-                    return done;
-                }
-                done += end - block;
-            } else if (sourceEnd != null
-                    && map.state(file, block) == PresenceMap.DIRTY_UNUSED
-                    && mayBeElsewhere(file)) {
-                end = endOfDirty(file, block, extent, (int) Math.min(most - done, MOST_BLOCKS));
-                done += evictChanged(file, block, end, sourceEnd, with);
-            } else {
-                map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
-                map.change(file, end, PresenceMap.DIRTY_UNUSED | PresenceMap.USED, PresenceMap.DIRTY_UNUSED);
-                end++;
-            }
-            block = end;
-        }
-        return done;
-    }
-
-    /**
-     * Free space maps and visibility maps are changed without a new LSN; and so are sequences, which have one block each, see {@link
-     * #evictChanged}. All of them are small.
-     */
-    private boolean mayBeElsewhere(int file) {
-        return map.file(file).fork() == RelationFile.Fork.MAIN;
-    }
-
-    private int endOfDirty(int file, int first, int extent, int most) {
-        int end = first;
-        while (end < extent && end - first < most && map.state(file, end) == PresenceMap.DIRTY_UNUSED) {
-            end++;
-        }
-        return end;
-    }
-
-    /**
-     * Evicts those blocks that the source has as they are here. Nobody waits for the source: blocks are claimed when its copies are
-     * there, and compared then. The claim of a block that is not known to be there too is another one, after which it is what it was.
-     */
-    private long evictChanged(int file, int first, int end, Lsn sourceEnd, HolePunch with) throws IOException {
-        byte[] ours = new byte[RelationFile.BLOCK];
-        long done = 0;
-        try (FileChannel channel =
-                FileChannel.open(pgdata.resolve(map.file(file).path()), StandardOpenOption.READ)) {
-            if (channel.size() <= RelationFile.BLOCK) {
-                return 0;
-            }
-            Optional<byte[]> theirs = fromSource(file, first, oldEnough(channel, first, end, sourceEnd));
-            if (theirs.isEmpty()) {
-                return 0;
-            }
-            int known = first + theirs.get().length / RelationFile.BLOCK;
-            int next = first;
-            while (next < known) {
-                int claimed = next;
-                while (claimed < known && claimIfSame(file, claimed, channel, ours, theirs.get(), first)) {
-                    claimed++;
-                }
-                if (claimed > next) {
-                    if (!punchOut(file, next, claimed, with)) {
-                        return done;
-                    }
-                    done += claimed - next;
-                }
-                next = claimed + 1;
-            }
-        } catch (NoSuchFileException e) {
-            LOG.debug("file was removed meanwhile: file={}", map.file(file), e);
-        }
-        return done;
-    }
-
-    /** End of the blocks that the source can have as they are here; {@code first} if there is none. */
-    private static int oldEnough(FileChannel channel, int first, int end, Lsn sourceEnd) throws IOException {
-        byte[] header = new byte[PageVersion.LSN_END];
-        int last = first;
-        for (int block = first; block < end; block++) {
-            if (readAt(channel, (long) block * RelationFile.BLOCK, header)
-                    && !PageVersion.lsn(header, 0).isAfter(sourceEnd)) {
-                last = block + 1;
-            }
-        }
-        return last;
-    }
-
-    private boolean claimIfSame(int file, int block, FileChannel channel, byte[] ours, byte[] theirs, int theirFirst)
-            throws IOException {
-        if (!map.change(file, block, PresenceMap.DIRTY_UNUSED, PresenceMap.CHECKING)) {
-            return false;
-        }
-        int outcome = PresenceMap.DIRTY_UNUSED;
-        try {
-            if (readAt(channel, (long) block * RelationFile.BLOCK, ours)
-                    && PageVersion.same(ours, 0, theirs, (block - theirFirst) * RelationFile.BLOCK)) {
-                outcome = PresenceMap.FILLING;
-            }
-        } finally {
-            map.change(file, block, PresenceMap.CHECKING, outcome);
-        }
-        return outcome == PresenceMap.FILLING;
-    }
-
-    /** Empty if the source does not have all of them: the file has grown since. */
-    private Optional<byte[]> fromSource(int file, int first, int end) throws IOException {
-        if (end == first) {
-            return Optional.empty();
-        }
-        try {
-            ByteBuffer bytes = source.read(map.file(file), first, end - first)
-                    .toCompletableFuture()
-                    .get(settings.attemptLimit().toMillis(), TimeUnit.MILLISECONDS);
-            byte[] blocks = new byte[bytes.remaining()];
-            bytes.get(blocks);
-            return blocks.length == (end - first) * RelationFile.BLOCK ? Optional.of(blocks) : Optional.empty();
-        } catch (ExecutionException e) {
-            LOG.debug("changed blocks are not in the source: file={} first={}", map.file(file), first, e);
-            return Optional.empty();
-        } catch (TimeoutException e) {
-            throw new IOException("source does not answer: file=" + map.file(file), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
-    }
-
-    /** False if the file ends before. */
-    private static boolean readAt(FileChannel channel, long position, byte[] into) throws IOException {
-        ByteBuffer buffer = ByteBuffer.wrap(into);
-        while (buffer.hasRemaining()) {
-            if (channel.read(buffer, position + buffer.position()) < 0) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /** @return false if the file system cannot: then everything stays */
-    private boolean punchOut(int file, int first, int end, HolePunch with) throws IOException {
-        map.countEviction(file);
-        try {
-            with.punch(
-                    map.file(file).path(),
-                    (long) first * RelationFile.BLOCK,
-                    (long) (end - first) * RelationFile.BLOCK);
-            return true;
-        } catch (HolePunch.NoHolesException e) {
-            withoutHoles = true;
-            LOG.warn(
-                    "what is read stays on the disk until the generation ends, whatever the cache's limit: pgdata={} {}",
-                    pgdata,
-                    e.getMessage());
-            return false;
-        } catch (IOException e) {
-            // It may have ended: the next eviction starts another.
-            punch = null;
-            close(with, e);
-            throw e;
-        } finally {
-            // Also if it failed: nobody knows what has been punched out by then.
-            for (int block = first; block < end; block++) {
-                map.change(file, block, PresenceMap.FILLING, PresenceMap.MISSING);
-            }
-        }
-    }
-
-    private static void close(HolePunch failed, IOException reason) {
-        try {
-            failed.close();
-        } catch (IOException e) {
-            reason.addSuppressed(e);
-        }
+        return evictor.evict(blocks);
     }
 
     /** Stops serving; reads that need something wait for another agent then. Files stay. Does not block. */
@@ -1118,10 +840,7 @@ public final class ReadThrough implements AutoCloseable {
                 key.channel().close();
             }
             selector.close();
-            HolePunch running = punch;
-            if (running != null) {
-                running.close();
-            }
+            evictor.stopHolePunch();
         } catch (IOException e) {
             LOG.warn("read-through agent could not close everything: pgdata={}", pgdata, e);
         }

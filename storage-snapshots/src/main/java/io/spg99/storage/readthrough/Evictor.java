@@ -1,0 +1,361 @@
+package io.spg99.storage.readthrough;
+
+import static io.spg99.storage.readthrough.PresenceMap.DIRTY_UNUSED;
+
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the cache of one data directory within its limit, by giving back the disk space of blocks that the source also
+ * has. It is the clock algorithm: the hand goes from file to file, and a block that was used gets a second chance.
+ *
+ * <p>Any thread may call it. One eviction runs at a time, and the source is not switched during one.
+ */
+final class Evictor {
+
+    /** All parts of the agent log under one name. */
+    private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
+
+    /** Eviction goes down to 15/16 of the limit, so that it does not have to run for every block. */
+    private static final int EVICTION_SHARE = 16;
+
+    private final Path pgdata;
+    private final Path shared;
+    private final PresenceMap map;
+    private final SwitchableSource source;
+    private final CacheStatistics statistics;
+    private final long limitBlocks;
+    private final Duration attemptLimit;
+    private final BooleanSupplier closed;
+
+    /** True while the background thread runs. */
+    private final AtomicBoolean evicting = new AtomicBoolean();
+
+    private final AtomicLong fetchedSinceEviction = new AtomicLong();
+
+    /** Held during an eviction and during a switch of the source. It guards the fields below. */
+    private final Object lock = new Object();
+
+    /** The index of the file at which the next eviction begins. */
+    private int hand;
+
+    /** The program that punches holes. It is started when it is first needed, and again after it has failed. */
+    private @Nullable HolePunch punch;
+
+    /** True once the file system has refused to punch a hole. Nothing is evicted from then on. */
+    private boolean withoutHoles;
+
+    /** @param closed tells whether the agent has been closed, which ends an eviction */
+    Evictor(
+            Path pgdata,
+            Path shared,
+            PresenceMap map,
+            SwitchableSource source,
+            CacheStatistics statistics,
+            ReadThroughSettings settings,
+            BooleanSupplier closed) {
+        this.pgdata = pgdata;
+        this.shared = shared;
+        this.map = map;
+        this.source = source;
+        this.statistics = statistics;
+        this.limitBlocks = settings.cacheLimit() / RelationFile.BLOCK;
+        this.attemptLimit = settings.attemptLimit();
+        this.closed = closed;
+    }
+
+    /**
+     * See {@link ReadThrough#moveTo}. It takes the lock because an eviction turns a dirty block into a missing one,
+     * which the newer source would have to have.
+     */
+    boolean switchSource(BlockSource newer, Lsn end, ToIntFunction<RelationFile> sizes) {
+        synchronized (lock) {
+            for (int file = 0; file < map.files(); file++) {
+                // An added file that is still being created has no states yet, and will get only dirty ones.
+                int place = map.place(file);
+                boolean mayLack = file < map.listed() ? place != PresenceMap.GONE : place == PresenceMap.HERE;
+                if (mayLack && map.needsSourceFrom(file, sizes.applyAsInt(map.file(file)))) {
+                    return false;
+                }
+            }
+            source.switchTo(newer, end);
+        }
+        // Dirty blocks may be evictable now, so an eviction is due.
+        fetchedSinceEviction.set(limitBlocks);
+        evictIfDue();
+        return true;
+    }
+
+    /** Counts blocks towards the next eviction. */
+    void countFetched(int blocks) {
+        fetchedSinceEviction.addAndGet(blocks);
+    }
+
+    /** Starts a thread that evicts, if enough blocks have been fetched and none is running. Does not block. */
+    void evictIfDue() {
+        boolean due = fetchedSinceEviction.get() > limitBlocks / EVICTION_SHARE;
+        if (due && !closed.getAsBoolean() && evicting.compareAndSet(false, true)) {
+            Thread.ofPlatform()
+                    .name("readthrough-evict-" + pgdata.getFileName())
+                    .daemon()
+                    .start(this::evictToLimit);
+        }
+    }
+
+    private void evictToLimit() {
+        boolean more = false;
+        try {
+            fetchedSinceEviction.set(0);
+            long excess = statistics.figures().residentBlocks() - (limitBlocks - limitBlocks / EVICTION_SHARE);
+            more = excess <= 0 || evict(excess) > 0;
+        } catch (IOException e) {
+            LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
+        } finally {
+            evicting.set(false);
+        }
+        if (more) {
+            evictIfDue(); // for the blocks that were fetched meanwhile
+        }
+    }
+
+    /** See {@link ReadThrough#evict}. */
+    long evict(long blocks) throws IOException {
+        synchronized (lock) {
+            if (withoutHoles) {
+                return 0;
+            }
+            HolePunch program = punch;
+            if (program == null) {
+                Optional<HolePunch> started = HolePunch.start(pgdata, shared);
+                program = started.orElseThrow(
+                        () -> new IOException("the program that gives disk space back was not built"));
+                punch = program;
+            }
+            long done = 0;
+            // The hand goes round twice, because the first pass over a used block only clears its mark.
+            for (int seen = 0;
+                    seen < 2 * map.files() + 1 && done < blocks && !closed.getAsBoolean() && !withoutHoles;
+                    seen++) {
+                done += evictFrom(hand, blocks - done, program);
+                if (done < blocks) {
+                    hand = (hand + 1) % Math.max(1, map.files());
+                }
+            }
+            statistics.countEvicted(done);
+            return done;
+        }
+    }
+
+    private long evictFrom(int file, long most, HolePunch program) throws IOException {
+        if (file >= map.files() || map.place(file) != PresenceMap.HERE) {
+            return 0;
+        }
+        Lsn sourceEnd = source.end();
+        int extent = map.extent(file);
+        long done = 0;
+        int block = 0;
+        while (block < extent && done < most) {
+            int end = block;
+            while (end < extent
+                    && done + end - block < most
+                    && map.change(file, end, PresenceMap.READABLE, PresenceMap.FILLING)) {
+                end++;
+            }
+            if (end > block) {
+                if (!punchOut(file, block, end, program)) {
+                    return done;
+                }
+                done += end - block;
+            } else if (sourceEnd != null && map.state(file, block) == DIRTY_UNUSED && isComparable(file)) {
+                end = endOfDirty(file, block, extent, (int) Math.min(most - done, ReadThrough.MOST_BLOCKS));
+                done += evictChanged(file, block, end, sourceEnd, program);
+            } else {
+                map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
+                map.change(file, end, DIRTY_UNUSED | PresenceMap.USED, DIRTY_UNUSED);
+                end++;
+            }
+            block = end;
+        }
+        return done;
+    }
+
+    /**
+     * Free space maps and visibility maps change without a new LSN, so their blocks cannot be compared with the source.
+     * The same is true of sequences, which {@link #evictChanged} knows by their single block. All of them are small.
+     */
+    private boolean isComparable(int file) {
+        return map.file(file).fork() == RelationFile.Fork.MAIN;
+    }
+
+    private int endOfDirty(int file, int first, int extent, int most) {
+        int end = first;
+        while (end < extent && end - first < most && map.state(file, end) == DIRTY_UNUSED) {
+            end++;
+        }
+        return end;
+    }
+
+    /**
+     * Evicts the dirty blocks of which the source has the same version. Blocks are claimed only once the source's
+     * copies have arrived, so that no PostgreSQL process waits for the source. The claim for a comparison is
+     * {@link PresenceMap#CHECKING}, from which a block that differs goes back to being dirty.
+     */
+    private long evictChanged(int file, int first, int end, Lsn sourceEnd, HolePunch program) throws IOException {
+        byte[] ours = new byte[RelationFile.BLOCK];
+        long done = 0;
+        try (FileChannel channel =
+                FileChannel.open(pgdata.resolve(map.file(file).path()), StandardOpenOption.READ)) {
+            if (channel.size() <= RelationFile.BLOCK) {
+                return 0;
+            }
+            Optional<byte[]> theirs = fromSource(file, first, endOfOldEnough(channel, first, end, sourceEnd));
+            if (theirs.isEmpty()) {
+                return 0;
+            }
+            int known = first + theirs.get().length / RelationFile.BLOCK;
+            int next = first;
+            while (next < known) {
+                int claimed = next;
+                while (claimed < known && claimIfSame(file, claimed, channel, ours, theirs.get(), first)) {
+                    claimed++;
+                }
+                if (claimed > next) {
+                    if (!punchOut(file, next, claimed, program)) {
+                        return done;
+                    }
+                    done += claimed - next;
+                }
+                next = claimed + 1;
+            }
+        } catch (NoSuchFileException e) {
+            LOG.debug("file was removed meanwhile: file={}", map.file(file), e);
+        }
+        return done;
+    }
+
+    /** Returns the end of the last block that is not newer than the source, or {@code first} if there is none. */
+    private static int endOfOldEnough(FileChannel channel, int first, int end, Lsn sourceEnd) throws IOException {
+        byte[] header = new byte[PageVersion.LSN_END];
+        int last = first;
+        for (int block = first; block < end; block++) {
+            if (readAt(channel, (long) block * RelationFile.BLOCK, header)
+                    && !PageVersion.lsn(header, 0).isAfter(sourceEnd)) {
+                last = block + 1;
+            }
+        }
+        return last;
+    }
+
+    private boolean claimIfSame(int file, int block, FileChannel channel, byte[] ours, byte[] theirs, int theirFirst)
+            throws IOException {
+        if (!map.change(file, block, DIRTY_UNUSED, PresenceMap.CHECKING)) {
+            return false;
+        }
+        int outcome = DIRTY_UNUSED;
+        try {
+            if (readAt(channel, (long) block * RelationFile.BLOCK, ours)
+                    && PageVersion.same(ours, 0, theirs, (block - theirFirst) * RelationFile.BLOCK)) {
+                outcome = PresenceMap.FILLING;
+            }
+        } finally {
+            map.change(file, block, PresenceMap.CHECKING, outcome);
+        }
+        return outcome == PresenceMap.FILLING;
+    }
+
+    /** Returns empty if the source does not have all of the blocks, because the file has grown since. */
+    private Optional<byte[]> fromSource(int file, int first, int end) throws IOException {
+        if (end == first) {
+            return Optional.empty();
+        }
+        try {
+            ByteBuffer bytes = source.read(map.file(file), first, end - first)
+                    .toCompletableFuture()
+                    .get(attemptLimit.toMillis(), TimeUnit.MILLISECONDS);
+            byte[] blocks = new byte[bytes.remaining()];
+            bytes.get(blocks);
+            return blocks.length == (end - first) * RelationFile.BLOCK ? Optional.of(blocks) : Optional.empty();
+        } catch (ExecutionException e) {
+            LOG.debug("changed blocks are not in the source: file={} first={}", map.file(file), first, e);
+            return Optional.empty();
+        } catch (TimeoutException e) {
+            throw new IOException("source does not answer: file=" + map.file(file), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    /** Returns false if the file ends too early. */
+    private static boolean readAt(FileChannel channel, long position, byte[] into) throws IOException {
+        ByteBuffer buffer = ByteBuffer.wrap(into);
+        while (buffer.hasRemaining()) {
+            if (channel.read(buffer, position + buffer.position()) < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Punches out claimed blocks and releases them. Returns false if the file system has no holes. */
+    private boolean punchOut(int file, int first, int end, HolePunch program) throws IOException {
+        map.countEviction(file);
+        try {
+            program.punch(
+                    map.file(file).path(),
+                    (long) first * RelationFile.BLOCK,
+                    (long) (end - first) * RelationFile.BLOCK);
+            return true;
+        } catch (HolePunch.NoHolesException e) {
+            withoutHoles = true;
+            LOG.warn(
+                    "what is read stays on the disk until the generation ends, whatever the cache's limit: pgdata={} {}",
+                    pgdata,
+                    e.getMessage());
+            return false;
+        } catch (IOException e) {
+            // The program may have ended. The next eviction starts another.
+            punch = null;
+            closeAfterFailure(program, e);
+            throw e;
+        } finally {
+            // The blocks are missing after a failure too, because some of them may have been punched out.
+            for (int block = first; block < end; block++) {
+                map.change(file, block, PresenceMap.FILLING, PresenceMap.MISSING);
+            }
+        }
+    }
+
+    private static void closeAfterFailure(HolePunch failed, IOException reason) {
+        try {
+            failed.close();
+        } catch (IOException e) {
+            reason.addSuppressed(e);
+        }
+    }
+
+    /** Ends the program that punches holes. It takes no lock, so that it does not wait for a running eviction. */
+    void stopHolePunch() throws IOException {
+        HolePunch running = punch;
+        if (running != null) {
+            running.close();
+        }
+    }
+}

@@ -18,16 +18,13 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -82,9 +79,7 @@ public final class ReadThrough implements AutoCloseable {
     private final PresenceMap map;
     private final SwitchableSource source;
     private final ReadThroughSettings settings;
-    private final Selector selector;
-    private final ServerSocketChannel server;
-    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final EventLoop loop;
     private final Evictor evictor;
     private final CacheStatistics statistics;
 
@@ -93,8 +88,6 @@ public final class ReadThrough implements AutoCloseable {
     private int blocksUnderWay;
     private boolean sourceFails;
     private boolean foreseeing;
-
-    private volatile boolean closed;
 
     /** One request to the source. */
     private static final class Fill {
@@ -156,18 +149,16 @@ public final class ReadThrough implements AutoCloseable {
             PresenceMap map,
             BlockSource source,
             ReadThroughSettings settings,
-            Selector selector,
-            ServerSocketChannel server) {
+            EventLoop loop) {
         this.pgdata = pgdata;
         this.shared = shared;
         this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.map = map;
         this.source = new SwitchableSource(source);
         this.settings = settings;
-        this.selector = selector;
-        this.server = server;
+        this.loop = loop;
         this.statistics = new CacheStatistics(pgdata, map);
-        this.evictor = new Evictor(pgdata, shared, map, this.source, statistics, settings, () -> closed);
+        this.evictor = new Evictor(pgdata, shared, map, this.source, statistics, settings, loop::isClosed);
     }
 
     /**
@@ -228,19 +219,19 @@ public final class ReadThrough implements AutoCloseable {
         Path socket = shared.resolve(SOCKET);
         Files.deleteIfExists(socket);
         Selector selector = Selector.open();
+        EventLoop loop = new EventLoop(pgdata, selector, settings.retryPause());
+        ReadThrough agent = new ReadThrough(pgdata, shared, user, map, source, settings, loop);
         ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             server.bind(UnixDomainSocketAddress.of(socket));
             user.own(socket);
-            server.configureBlocking(false);
-            server.register(selector, SelectionKey.OP_ACCEPT);
+            loop.register(server, SelectionKey.OP_ACCEPT, key -> agent.accept(server, key));
         } catch (IOException e) {
             server.close();
             selector.close();
             throw e;
         }
-        ReadThrough agent = new ReadThrough(pgdata, shared, user, map, source, settings, selector, server);
-        Thread.ofPlatform().name("readthrough-" + pgdata.getFileName()).daemon().start(agent::run);
+        loop.start(agent.evictor::stopHolePunch);
         return agent;
     }
 
@@ -409,7 +400,7 @@ public final class ReadThrough implements AutoCloseable {
         for (int i = 0; i < BACKGROUND; i++) {
             CompletableFuture<Void> lane = new CompletableFuture<>();
             lanes.add(lane);
-            submit(() -> fetchNext(needs, lane));
+            loop.submit(() -> fetchNext(needs, lane));
         }
         lanes.forEach(lane -> lane.whenComplete((nothing, e) -> {
             if (e != null) {
@@ -425,8 +416,8 @@ public final class ReadThrough implements AutoCloseable {
      * that, as it comes anyhow, and sooner so.
      */
     public CompletionStage<Void> foresee(List<BlockRange> ranges) {
-        submit(() -> foreseeing = true);
-        return fetch(ranges).whenComplete((nothing, e) -> submit(() -> foreseeing = false));
+        loop.submit(() -> foreseeing = true);
+        return fetch(ranges).whenComplete((nothing, e) -> loop.submit(() -> foreseeing = false));
     }
 
     /** On the agent's thread. */
@@ -442,7 +433,7 @@ public final class ReadThrough implements AutoCloseable {
                 lane.completeExceptionally(new IOException("blocks cannot be had: " + text(need.pieces), need.failure));
             } else {
                 // Not by recursion: there may be thousands of blocks that are there already.
-                submit(() -> fetchNext(needs, lane));
+                loop.submit(() -> fetchNext(needs, lane));
             }
         });
         process(need);
@@ -472,51 +463,27 @@ public final class ReadThrough implements AutoCloseable {
 
     // Requests
 
-    private void run() {
+    private void serve(Connection connection) throws IOException {
         try {
-            while (!closed) {
-                selector.select();
-                for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-                    task.run();
-                }
-                Iterator<SelectionKey> keys = selector.selectedKeys().iterator();
-                while (keys.hasNext()) {
-                    SelectionKey key = keys.next();
-                    keys.remove();
-                    serve(key);
-                }
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.error("read-through agent failed: pgdata={}", pgdata, e);
-        } finally {
-            closeAll();
+            receive(connection);
+        } catch (IOException e) {
+            LOG.debug("a process of PostgreSQL is gone: pgdata={}", pgdata, e);
+            connection.channel.close();
         }
     }
 
-    private void serve(SelectionKey key) throws IOException {
-        if (!key.isValid()) {
-            return;
-        }
-        if (key.attachment() instanceof Connection connection) {
-            try {
-                receive(connection);
-            } catch (IOException e) {
-                LOG.debug("a process of PostgreSQL is gone: pgdata={}", pgdata, e);
-                connection.channel.close();
-            }
-            return;
-        }
+    private void accept(ServerSocketChannel server, SelectionKey key) {
         try {
             SocketChannel channel = server.accept();
             if (channel != null) {
-                channel.configureBlocking(false);
-                channel.register(selector, SelectionKey.OP_READ, new Connection(channel));
+                Connection connection = new Connection(channel);
+                loop.register(channel, SelectionKey.OP_READ, ready -> serve(connection));
             }
         } catch (IOException e) {
             // There may be no file descriptors left. It waits, as others do that ask for one.
             LOG.warn("a process of PostgreSQL is not accepted, trying again: pgdata={}", pgdata, e);
             key.interestOps(0);
-            later(() -> key.interestOps(SelectionKey.OP_ACCEPT));
+            loop.retryLater(() -> key.interestOps(SelectionKey.OP_ACCEPT));
         }
     }
 
@@ -710,7 +677,7 @@ public final class ReadThrough implements AutoCloseable {
                             map.change(piece.file(), block, PresenceMap.FILLING, outcome);
                         }
                     }
-                    submit(() -> onFilled(fill, e));
+                    loop.submit(() -> onFilled(fill, e));
                     evictor.evictIfDue();
                 });
     }
@@ -770,11 +737,11 @@ public final class ReadThrough implements AutoCloseable {
         Throwable failure = need.failure;
         boolean hopeless = failure != null && isUnreadable(failure);
         long waited = System.nanoTime() - need.startNanos;
-        if (failure == null && need.again && !closed) {
+        if (failure == null && need.again && !loop.isClosed()) {
             process(need);
         } else if (failure == null) {
             need.answer.complete(true);
-        } else if (hopeless || waited >= settings.readLimit().toNanos() || closed) {
+        } else if (hopeless || waited >= settings.readLimit().toNanos() || loop.isClosed()) {
             LOG.error(
                     "a read fails, its blocks cannot be had: pgdata={} {} waited={}ms",
                     pgdata,
@@ -783,7 +750,7 @@ public final class ReadThrough implements AutoCloseable {
                     failure);
             need.answer.complete(false);
         } else {
-            later(() -> process(need));
+            loop.retryLater(() -> process(need));
         }
     }
 
@@ -794,13 +761,6 @@ public final class ReadThrough implements AutoCloseable {
         return "file=" + map.file(first.file()).path() + " first=" + first.first() + " count=" + count;
     }
 
-    /** On the agent's thread, after a pause. */
-    private void later(Runnable task) {
-        // Not by the common pool: it has one thread on a small machine, and others may block that.
-        CompletableFuture.delayedExecutor(settings.retryPause().toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(() -> submit(task));
-    }
-
     private static boolean isUnreadable(Throwable failure) {
         for (Throwable e = failure; e != null; e = e.getCause()) {
             if (e instanceof UnreadableBlocksException) {
@@ -808,11 +768,6 @@ public final class ReadThrough implements AutoCloseable {
             }
         }
         return false;
-    }
-
-    private void submit(Runnable task) {
-        tasks.add(task);
-        selector.wakeup();
     }
 
     /**
@@ -830,19 +785,6 @@ public final class ReadThrough implements AutoCloseable {
     /** Stops serving; reads that need something wait for another agent then. Files stay. Does not block. */
     @Override
     public void close() {
-        closed = true;
-        selector.wakeup();
-    }
-
-    private void closeAll() {
-        try {
-            for (SelectionKey key : selector.keys()) {
-                key.channel().close();
-            }
-            selector.close();
-            evictor.stopHolePunch();
-        } catch (IOException e) {
-            LOG.warn("read-through agent could not close everything: pgdata={}", pgdata, e);
-        }
+        loop.close();
     }
 }

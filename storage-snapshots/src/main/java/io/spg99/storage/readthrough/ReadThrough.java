@@ -13,21 +13,14 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,70 +60,14 @@ public final class ReadThrough implements AutoCloseable {
     private static final int STATUS_LOOK_AGAIN = 0;
     private static final int STATUS_UNAVAILABLE = 1;
 
-    /** Blocks under way, 32 MB, beyond which nothing is fetched that nobody waits for. */
-    private static final int MOST_AHEAD = 4096;
-
-    /** Fetches at once for {@link #fetch}: the reads of PostgreSQL come first. */
-    private static final int BACKGROUND = 4;
-
     private final Path pgdata;
     private final Path shared;
     private final BlockFiles files;
     private final PresenceMap map;
-    private final SwitchableSource source;
-    private final ReadThroughSettings settings;
     private final EventLoop loop;
     private final Evictor evictor;
     private final CacheStatistics statistics;
-
-    // Of the agent's thread alone.
-    private final Map<Integer, List<Filling>> fills = new HashMap<>();
-    private int blocksUnderWay;
-    private boolean sourceFails;
-    private boolean foreseeing;
-
-    /** One request to the source. */
-    private static final class Fill {
-        /** Those of one file follow each other. */
-        final List<Piece> pieces;
-
-        final int count;
-
-        /** Whose blocks these are; null if they come for nobody. */
-        final @Nullable Need owner;
-
-        /** The owner, and whoever came later and needs some of them. */
-        final List<Need> waiting = new ArrayList<>();
-
-        Fill(List<Piece> pieces, @Nullable Need owner) {
-            this.pieces = pieces;
-            this.count = Piece.blocks(pieces);
-            this.owner = owner;
-        }
-    }
-
-    /** A piece and what it belongs to. */
-    private record Filling(Piece piece, Fill fill) {}
-
-    /** Blocks that somebody waits for. */
-    private static final class Need {
-        final List<Piece> pieces;
-        final long startNanos = System.nanoTime();
-        /** Completed with true when the blocks may be there, with false when they cannot be had. */
-        final CompletableFuture<Boolean> answer = new CompletableFuture<>();
-
-        int pending;
-
-        @Nullable
-        Throwable failure;
-
-        /** A request for blocks of somebody else, too, has failed: which of them are to blame is not known. */
-        boolean again;
-
-        Need(List<Piece> pieces) {
-            this.pieces = pieces;
-        }
-    }
+    private final BlockFetcher fetcher;
 
     private static final class Connection {
         final SocketChannel channel;
@@ -154,11 +91,11 @@ public final class ReadThrough implements AutoCloseable {
         this.shared = shared;
         this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.map = map;
-        this.source = new SwitchableSource(source);
-        this.settings = settings;
+        SwitchableSource switchable = new SwitchableSource(source);
         this.loop = loop;
         this.statistics = new CacheStatistics(pgdata, map);
-        this.evictor = new Evictor(pgdata, shared, map, this.source, statistics, settings, loop::isClosed);
+        this.evictor = new Evictor(pgdata, shared, map, switchable, statistics, settings, loop::isClosed);
+        this.fetcher = new BlockFetcher(pgdata, map, switchable, files, evictor, statistics, loop, settings);
     }
 
     /**
@@ -373,42 +310,7 @@ public final class ReadThrough implements AutoCloseable {
      * @return completes when all are there; fails at the first that could not be had in time, and fetches no more then
      */
     public CompletionStage<Void> fetch(List<BlockRange> ranges) {
-        Deque<Need> needs = new ArrayDeque<>();
-        List<Piece> pieces = new ArrayList<>();
-        int count = 0;
-        for (BlockRange range : ranges) {
-            int index = map.indexOf(range.file());
-            int end = index < 0 ? 0 : Math.min(map.blocks(index), range.first() + range.count());
-            int first = range.first();
-            while (first < end) {
-                int part = Math.min(MOST_BLOCKS - count, end - first);
-                pieces.add(new Piece(index, first, part));
-                first += part;
-                count += part;
-                if (count == MOST_BLOCKS) {
-                    needs.add(new Need(pieces));
-                    pieces = new ArrayList<>();
-                    count = 0;
-                }
-            }
-        }
-        if (count > 0) {
-            needs.add(new Need(pieces));
-        }
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        List<CompletableFuture<Void>> lanes = new ArrayList<>();
-        for (int i = 0; i < BACKGROUND; i++) {
-            CompletableFuture<Void> lane = new CompletableFuture<>();
-            lanes.add(lane);
-            loop.submit(() -> fetchNext(needs, lane));
-        }
-        lanes.forEach(lane -> lane.whenComplete((nothing, e) -> {
-            if (e != null) {
-                done.completeExceptionally(e);
-            }
-        }));
-        CompletableFuture.allOf(lanes.toArray(CompletableFuture[]::new)).thenRun(() -> done.complete(null));
-        return done.minimalCompletionStage();
+        return fetcher.fetch(ranges);
     }
 
     /**
@@ -416,27 +318,7 @@ public final class ReadThrough implements AutoCloseable {
      * that, as it comes anyhow, and sooner so.
      */
     public CompletionStage<Void> foresee(List<BlockRange> ranges) {
-        loop.submit(() -> foreseeing = true);
-        return fetch(ranges).whenComplete((nothing, e) -> loop.submit(() -> foreseeing = false));
-    }
-
-    /** On the agent's thread. */
-    private void fetchNext(Deque<Need> needs, CompletableFuture<Void> lane) {
-        Need need = needs.poll();
-        if (need == null) {
-            lane.complete(null);
-            return;
-        }
-        need.answer.whenComplete((there, e) -> {
-            if (e != null || !there) {
-                needs.clear();
-                lane.completeExceptionally(new IOException("blocks cannot be had: " + text(need.pieces), need.failure));
-            } else {
-                // Not by recursion: there may be thousands of blocks that are there already.
-                loop.submit(() -> fetchNext(needs, lane));
-            }
-        });
-        process(need);
+        return fetcher.fetchForRecovery(ranges);
     }
 
     /**
@@ -506,9 +388,9 @@ public final class ReadThrough implements AutoCloseable {
                     && count <= PresenceMap.SEGMENT_BLOCKS
                     && first <= PresenceMap.SEGMENT_BLOCKS - count;
             if (valid && kind == KIND_HINT) {
-                hint(file, first, count);
+                fetcher.hint(new Piece(file, first, count));
             } else if (valid && kind == KIND_NEED && !connection.waiting) {
-                need(connection, file, first, count);
+                need(connection, new Piece(file, first, count));
             } else {
                 throw new IOException("not a request: kind=" + kind + " file=" + file + " first=" + first + " count="
                         + count + " waiting=" + connection.waiting);
@@ -517,257 +399,23 @@ public final class ReadThrough implements AutoCloseable {
         requests.compact();
     }
 
-    /**
-     * Recovery asks so, block by block, and changes many blocks of the same tables: what comes with one of them is likely to be needed, and
-     * would have to be decompressed again then.
-     */
-    private void hint(int file, int first, int count) {
-        if (count > 1) {
-            startFills(List.of(new Piece(file, first, count)), null);
-        } else if (!foreseeing && map.state(file, first) == PresenceMap.MISSING && blocksUnderWay < MOST_AHEAD) {
-            List<Piece> claimed = new ArrayList<>();
-            for (BlockRange range : source.together(map.file(file), first)) {
-                int index = map.indexOf(range.file());
-                // Nobody has asked for the others yet: it would take longer to make them than to fetch a block.
-                if (index >= 0 && (index == file || map.place(index) == PresenceMap.HERE)) {
-                    claim(index, range.first(), Math.min(map.blocks(index), range.first() + range.count()), claimed);
-                }
-            }
-            if (!claimed.isEmpty()) {
-                start(new Fill(claimed, null));
-            }
-        }
-    }
-
-    /** Claims what is missing of these blocks. */
-    private void claim(int file, int from, int to, List<Piece> claimed) {
-        int block = from;
-        while (block < to) {
-            int end = endOfClaim(file, block, to);
-            if (end > block) {
-                claimed.add(new Piece(file, block, end - block));
-            }
-            block = end + 1;
-        }
-    }
-
-    private int endOfClaim(int file, int first, int limit) {
-        int end = first;
-        while (end < limit && map.change(file, end, PresenceMap.MISSING, PresenceMap.FILLING)) {
-            end++;
-        }
-        return end;
-    }
-
-    private void need(Connection connection, int file, int first, int count) {
-        Need need = new Need(List.of(new Piece(file, first, count)));
+    private void need(Connection connection, Piece piece) {
         connection.waiting = true;
-        need.answer.thenAccept(there -> {
-            connection.waiting = false;
-            statistics.countWait(System.nanoTime() - need.startNanos, there);
-            ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            status.putInt(there ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
-            try {
-                connection.channel.write(status);
-                if (status.hasRemaining()) {
-                    connection.channel.close(); // it does not read its answers
-                }
-            } catch (IOException e) {
-                LOG.debug("a process of PostgreSQL did not wait: pgdata={}", pgdata, e);
-            }
-        });
-        for (int block = first; block < first + count; block++) {
-            if (map.state(file, block) <= PresenceMap.FILLING) {
-                statistics.countMiss();
-            }
-        }
-        process(need);
+        fetcher.need(piece, there -> reply(connection, there));
     }
 
-    private void process(Need need) {
-        need.pending = 0;
-        need.failure = null;
-        need.again = false;
-        startFills(need.pieces, need);
-        if (need.pending == 0) {
-            need.answer.complete(true);
-        }
-    }
-
-    /** Fetches what is missing; without a need, only as much as may be under way. */
-    private void startFills(List<Piece> wanted, @Nullable Need need) {
-        List<Piece> claimed = new ArrayList<>();
-        int count = 0;
-        for (Piece piece : wanted) {
-            int block = piece.first();
-            while (block < piece.end()) {
-                int state = map.state(piece.file(), block);
-                if (state == PresenceMap.FILLING) {
-                    Filling running = need == null ? null : fillingOf(piece.file(), block);
-                    if (running != null && need != null) {
-                        need.pending++;
-                        running.fill.waiting.add(need);
-                    }
-                    // One that nobody fetches is being evicted: the process looks again until it is missing.
-                    block = running == null ? block + 1 : running.piece.end();
-                } else if (state != PresenceMap.MISSING) {
-                    block++;
-                } else if (need == null && blocksUnderWay + count >= MOST_AHEAD) {
-                    block = piece.end();
-                } else {
-                    int end = endOfClaim(piece.file(), block, Math.min(piece.end(), block + MOST_BLOCKS - count));
-                    if (end > block) { // else somebody was faster: look again
-                        claimed.add(new Piece(piece.file(), block, end - block));
-                        count += end - block;
-                        block = end;
-                    }
-                    if (count == MOST_BLOCKS) {
-                        start(new Fill(claimed, need));
-                        claimed = new ArrayList<>();
-                        count = 0;
-                    }
-                }
-            }
-        }
-        if (!claimed.isEmpty()) {
-            start(new Fill(claimed, need));
-        }
-    }
-
-    private @Nullable Filling fillingOf(int file, int block) {
-        for (Filling filling : fills.getOrDefault(file, List.of())) {
-            if (filling.piece.covers(block)) {
-                return filling;
-            }
-        }
-        return null;
-    }
-
-    private void start(Fill fill) {
-        int count = fill.count;
-        Need need = fill.owner;
-        if (need != null) {
-            need.pending++;
-            fill.waiting.add(need);
-        } else {
-            statistics.countReadAhead(count);
-        }
-        List<BlockRange> ranges = new ArrayList<>(fill.pieces.size());
-        for (Piece piece : fill.pieces) {
-            fills.computeIfAbsent(piece.file(), key -> new ArrayList<>(1)).add(new Filling(piece, fill));
-            ranges.add(new BlockRange(map.file(piece.file()), piece.first(), piece.count()));
-        }
-        blocksUnderWay += count;
-        CompletionStage<ByteBuffer> bytes;
+    private void reply(Connection connection, boolean there) {
+        connection.waiting = false;
+        ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        status.putInt(there ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
         try {
-            bytes = ranges.size() == 1
-                    ? source.read(ranges.getFirst().file(), ranges.getFirst().first(), count)
-                    : source.read(ranges);
-        } catch (RuntimeException e) {
-            bytes = CompletableFuture.failedFuture(e);
-        }
-        bytes.toCompletableFuture()
-                .copy()
-                .orTimeout(settings.attemptLimit().toMillis(), TimeUnit.MILLISECONDS)
-                .thenAccept(content -> accept(fill, content))
-                .whenComplete((nothing, e) -> {
-                    int outcome = e == null ? PresenceMap.READABLE : PresenceMap.MISSING;
-                    for (Piece piece : fill.pieces) {
-                        for (int block = piece.first(); block < piece.end(); block++) {
-                            map.change(piece.file(), block, PresenceMap.FILLING, outcome);
-                        }
-                    }
-                    loop.submit(() -> onFilled(fill, e));
-                    evictor.evictIfDue();
-                });
-    }
-
-    private void accept(Fill fill, ByteBuffer content) {
-        int expected = fill.count * RelationFile.BLOCK;
-        if (content.remaining() != expected) {
-            throw new IllegalStateException(
-                    "source gave other blocks: expectedBytes=" + expected + " actual=" + content.remaining());
-        }
-        try {
-            files.write(fill.pieces, content);
+            connection.channel.write(status);
+            if (status.hasRemaining()) {
+                connection.channel.close(); // it does not read its answers
+            }
         } catch (IOException e) {
-            throw new CompletionException(e);
+            LOG.debug("a process of PostgreSQL did not wait: pgdata={}", pgdata, e);
         }
-        statistics.countFetched(fill.count);
-        evictor.countFetched(fill.count);
-    }
-
-    private void onFilled(Fill fill, @Nullable Throwable failure) {
-        blocksUnderWay -= fill.count;
-        int last = -1;
-        for (Piece piece : fill.pieces) {
-            if (piece.file() != last) {
-                last = piece.file();
-                fills.computeIfPresent(last, (file, others) -> {
-                    others.removeIf(filling -> filling.fill == fill);
-                    return others.isEmpty() ? null : others;
-                });
-            }
-        }
-        report(fill, failure);
-        for (Need need : fill.waiting) {
-            need.pending--;
-            if (failure != null && need == fill.owner) {
-                need.failure = failure;
-            } else if (failure != null) {
-                need.again = true;
-            }
-            if (need.pending == 0) {
-                settle(need);
-            }
-        }
-    }
-
-    /** Says it once, and once more when it is over. */
-    private void report(Fill fill, @Nullable Throwable failure) {
-        if (failure != null && !sourceFails) {
-            LOG.warn("blocks could not be fetched, trying again: pgdata={} {}", pgdata, text(fill.pieces), failure);
-        } else if (failure == null && sourceFails) {
-            LOG.info("blocks are fetched again: pgdata={}", pgdata);
-        }
-        sourceFails = failure != null;
-    }
-
-    private void settle(Need need) {
-        Throwable failure = need.failure;
-        boolean hopeless = failure != null && isUnreadable(failure);
-        long waited = System.nanoTime() - need.startNanos;
-        if (failure == null && need.again && !loop.isClosed()) {
-            process(need);
-        } else if (failure == null) {
-            need.answer.complete(true);
-        } else if (hopeless || waited >= settings.readLimit().toNanos() || loop.isClosed()) {
-            LOG.error(
-                    "a read fails, its blocks cannot be had: pgdata={} {} waited={}ms",
-                    pgdata,
-                    text(need.pieces),
-                    TimeUnit.NANOSECONDS.toMillis(waited),
-                    failure);
-            need.answer.complete(false);
-        } else {
-            loop.retryLater(() -> process(need));
-        }
-    }
-
-    /** The first of them, and how many there are. */
-    private String text(List<Piece> pieces) {
-        Piece first = pieces.getFirst();
-        int count = Piece.blocks(pieces);
-        return "file=" + map.file(first.file()).path() + " first=" + first.first() + " count=" + count;
-    }
-
-    private static boolean isUnreadable(Throwable failure) {
-        for (Throwable e = failure; e != null; e = e.getCause()) {
-            if (e instanceof UnreadableBlocksException) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

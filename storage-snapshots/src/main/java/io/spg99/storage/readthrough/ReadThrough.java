@@ -3,14 +3,8 @@ package io.spg99.storage.readthrough;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,63 +15,38 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.ToIntFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The agent of one data directory: fetches what PostgreSQL's processes ask for and writes it into their files.
+ * The agent of one data directory: it fetches the blocks that PostgreSQL's processes ask for, and writes them into
+ * their files. docs/READ-THROUGH.md describes the design. Any thread may call it.
  *
- * <p>The conversation, over a Unix socket, a connection per process (little endian):
+ * <p>This class prepares the directory and connects the parts:
  *
- * <pre>
- * process -> agent   u32 kind, u32 index of the file in the map, u32 first block, u32 number of blocks
- *                    kind 1: they are needed; kind 2: they will be, no answer
- * agent -> process   u32: 0 look at the map again, 1 they cannot be had
- * </pre>
- *
- * <p>A thread of its own takes requests and keeps what is under way. What was fetched is written by the thread that the
- * {@link BlockSource} completes its result on. Nothing is written unless its state was changed from missing to filling
- * before: no process writes to such a block.
+ * <ul>
+ *   <li>{@link PresenceMap} says which blocks are local, and is shared with PostgreSQL's processes.
+ *   <li>{@link AgentSocket} takes their requests, on the thread of the {@link EventLoop}.
+ *   <li>{@link BlockFetcher} asks the source, and writes the blocks through {@link BlockFiles}.
+ *   <li>{@link Evictor} keeps the cache within its limit.
+ *   <li>{@link CacheStatistics} counts.
+ * </ul>
  */
 public final class ReadThrough implements AutoCloseable {
 
     /** Largest number of blocks asked for at once: 512 kB. */
     public static final int MOST_BLOCKS = 64;
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
-
     private static final String MAP = "map";
     private static final String SOCKET = "socket";
     private static final String IMAGE = "image";
 
-    private static final int REQUEST = 16;
-
-    /** Read from a connection at once: recovery asks for hundreds of blocks ahead, one by one. */
-    private static final int REQUESTS = 256;
-
-    private static final int KIND_NEED = 1;
-    private static final int KIND_HINT = 2;
-    private static final int STATUS_LOOK_AGAIN = 0;
-    private static final int STATUS_UNAVAILABLE = 1;
-
     private final Path pgdata;
     private final Path shared;
-    private final BlockFiles files;
     private final PresenceMap map;
     private final EventLoop loop;
-    private final Evictor evictor;
+    private final BlockFiles files;
     private final CacheStatistics statistics;
+    private final Evictor evictor;
     private final BlockFetcher fetcher;
-
-    private static final class Connection {
-        final SocketChannel channel;
-        final ByteBuffer requests = ByteBuffer.allocate(REQUESTS * REQUEST).order(ByteOrder.LITTLE_ENDIAN);
-        boolean waiting;
-
-        Connection(SocketChannel channel) {
-            this.channel = channel;
-        }
-    }
 
     private ReadThrough(
             Path pgdata,
@@ -87,12 +56,12 @@ public final class ReadThrough implements AutoCloseable {
             BlockSource source,
             ReadThroughSettings settings,
             EventLoop loop) {
+        SwitchableSource switchable = new SwitchableSource(source);
         this.pgdata = pgdata;
         this.shared = shared;
-        this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.map = map;
-        SwitchableSource switchable = new SwitchableSource(source);
         this.loop = loop;
+        this.files = new BlockFiles(pgdata, user, map, settings.attemptLimit());
         this.statistics = new CacheStatistics(pgdata, map);
         this.evictor = new Evictor(pgdata, shared, map, switchable, statistics, settings, loop::isClosed);
         this.fetcher = new BlockFetcher(pgdata, map, switchable, files, evictor, statistics, loop, settings);
@@ -158,13 +127,9 @@ public final class ReadThrough implements AutoCloseable {
         Selector selector = Selector.open();
         EventLoop loop = new EventLoop(pgdata, selector, settings.retryPause());
         ReadThrough agent = new ReadThrough(pgdata, shared, user, map, source, settings, loop);
-        ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
-            server.bind(UnixDomainSocketAddress.of(socket));
-            user.own(socket);
-            loop.register(server, SelectionKey.OP_ACCEPT, key -> agent.accept(server, key));
+            new AgentSocket(pgdata, map, agent.fetcher, loop).listen(socket, user);
         } catch (IOException e) {
-            server.close();
             selector.close();
             throw e;
         }
@@ -341,81 +306,6 @@ public final class ReadThrough implements AutoCloseable {
      */
     public ReadThroughFigures recentFigures() {
         return statistics.recentFigures();
-    }
-
-    // Requests
-
-    private void serve(Connection connection) throws IOException {
-        try {
-            receive(connection);
-        } catch (IOException e) {
-            LOG.debug("a process of PostgreSQL is gone: pgdata={}", pgdata, e);
-            connection.channel.close();
-        }
-    }
-
-    private void accept(ServerSocketChannel server, SelectionKey key) {
-        try {
-            SocketChannel channel = server.accept();
-            if (channel != null) {
-                Connection connection = new Connection(channel);
-                loop.register(channel, SelectionKey.OP_READ, ready -> serve(connection));
-            }
-        } catch (IOException e) {
-            // There may be no file descriptors left. It waits, as others do that ask for one.
-            LOG.warn("a process of PostgreSQL is not accepted, trying again: pgdata={}", pgdata, e);
-            key.interestOps(0);
-            loop.retryLater(() -> key.interestOps(SelectionKey.OP_ACCEPT));
-        }
-    }
-
-    private void receive(Connection connection) throws IOException {
-        ByteBuffer requests = connection.requests;
-        if (connection.channel.read(requests) < 0) {
-            connection.channel.close();
-            return;
-        }
-        requests.flip();
-        while (requests.remaining() >= REQUEST) {
-            int kind = requests.getInt();
-            int file = requests.getInt();
-            int first = requests.getInt();
-            int count = requests.getInt();
-            boolean valid = file >= 0
-                    && file < map.files()
-                    && first >= 0
-                    && count > 0
-                    && count <= PresenceMap.SEGMENT_BLOCKS
-                    && first <= PresenceMap.SEGMENT_BLOCKS - count;
-            if (valid && kind == KIND_HINT) {
-                fetcher.hint(new Piece(file, first, count));
-            } else if (valid && kind == KIND_NEED && !connection.waiting) {
-                need(connection, new Piece(file, first, count));
-            } else {
-                throw new IOException("not a request: kind=" + kind + " file=" + file + " first=" + first + " count="
-                        + count + " waiting=" + connection.waiting);
-            }
-        }
-        requests.compact();
-    }
-
-    private void need(Connection connection, Piece piece) {
-        connection.waiting = true;
-        fetcher.need(piece, there -> reply(connection, there));
-    }
-
-    private void reply(Connection connection, boolean there) {
-        connection.waiting = false;
-        ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        status.putInt(there ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
-        try {
-            connection.channel.write(status);
-            if (status.hasRemaining()) {
-                connection.channel.close(); // it does not read its answers
-            }
-        } catch (IOException e) {
-            LOG.debug("a process of PostgreSQL did not wait: pgdata={}", pgdata, e);
-        }
     }
 
     /**

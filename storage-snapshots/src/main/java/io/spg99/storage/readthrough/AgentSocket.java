@@ -1,0 +1,153 @@
+package io.spg99.storage.readthrough;
+
+import io.spg99.storage.postgres.OsUser;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The Unix socket on which PostgreSQL's processes ask for blocks. Each process has its own connection, and waits for at
+ * most one reply. Connections are served on the thread of the {@link EventLoop}, which also closes them.
+ *
+ * <p>The protocol is little endian, and spg99_readthrough.c is its other side:
+ *
+ * <pre>
+ * process -> agent   u32 kind, u32 index of the file in the map, u32 first block, u32 number of blocks
+ *                    kind 1: the blocks are needed now; kind 2: they will be needed, and there is no reply
+ * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable
+ * </pre>
+ */
+final class AgentSocket {
+
+    /** All parts of the agent log under one name. */
+    private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
+
+    private static final int REQUEST_BYTES = 16;
+
+    /** This many requests are read at once, because recovery hints at hundreds of blocks, one by one. */
+    private static final int REQUESTS_PER_READ = 256;
+
+    private static final int KIND_NEED = 1;
+    private static final int KIND_HINT = 2;
+    private static final int STATUS_LOOK_AGAIN = 0;
+    private static final int STATUS_UNAVAILABLE = 1;
+
+    private static final class Connection {
+        final SocketChannel channel;
+        final ByteBuffer requests =
+                ByteBuffer.allocate(REQUESTS_PER_READ * REQUEST_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+
+        /** True from a need until its reply. */
+        boolean waiting;
+
+        Connection(SocketChannel channel) {
+            this.channel = channel;
+        }
+    }
+
+    private final Path pgdata;
+    private final PresenceMap map;
+    private final BlockFetcher fetcher;
+    private final EventLoop loop;
+
+    AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop loop) {
+        this.pgdata = pgdata;
+        this.map = map;
+        this.fetcher = fetcher;
+        this.loop = loop;
+    }
+
+    /** Creates the socket for PostgreSQL's {@code user}. Must be called before the loop starts. */
+    void listen(Path socket, OsUser user) throws IOException {
+        ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            server.bind(UnixDomainSocketAddress.of(socket));
+            user.own(socket);
+            loop.register(server, SelectionKey.OP_ACCEPT, key -> accept(server, key));
+        } catch (IOException e) {
+            server.close();
+            throw e;
+        }
+    }
+
+    private void accept(ServerSocketChannel server, SelectionKey key) {
+        try {
+            SocketChannel channel = server.accept();
+            if (channel != null) {
+                Connection connection = new Connection(channel);
+                loop.register(channel, SelectionKey.OP_READ, ready -> serve(connection));
+            }
+        } catch (IOException e) {
+            // There may be no file descriptors left. The process waits in the backlog until the next attempt.
+            LOG.warn("a process of PostgreSQL is not accepted, trying again: pgdata={}", pgdata, e);
+            key.interestOps(0);
+            loop.retryLater(() -> key.interestOps(SelectionKey.OP_ACCEPT));
+        }
+    }
+
+    private void serve(Connection connection) throws IOException {
+        try {
+            receive(connection);
+        } catch (IOException e) {
+            LOG.debug("a process of PostgreSQL is gone: pgdata={}", pgdata, e);
+            connection.channel.close();
+        }
+    }
+
+    private void receive(Connection connection) throws IOException {
+        ByteBuffer requests = connection.requests;
+        if (connection.channel.read(requests) < 0) {
+            connection.channel.close();
+            return;
+        }
+        requests.flip();
+        while (requests.remaining() >= REQUEST_BYTES) {
+            int kind = requests.getInt();
+            int file = requests.getInt();
+            int first = requests.getInt();
+            int count = requests.getInt();
+            boolean valid = file >= 0
+                    && file < map.files()
+                    && first >= 0
+                    && count > 0
+                    && count <= PresenceMap.SEGMENT_BLOCKS
+                    && first <= PresenceMap.SEGMENT_BLOCKS - count;
+            if (valid && kind == KIND_HINT) {
+                fetcher.hint(new Piece(file, first, count));
+            } else if (valid && kind == KIND_NEED && !connection.waiting) {
+                need(connection, new Piece(file, first, count));
+            } else {
+                throw new IOException("not a request: kind=" + kind + " file=" + file + " first=" + first + " count="
+                        + count + " waiting=" + connection.waiting);
+            }
+        }
+        requests.compact();
+    }
+
+    private void need(Connection connection, Piece piece) {
+        connection.waiting = true;
+        fetcher.need(piece, available -> reply(connection, available));
+    }
+
+    private void reply(Connection connection, boolean available) {
+        connection.waiting = false;
+        ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        status.putInt(available ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
+        try {
+            connection.channel.write(status);
+            if (status.hasRemaining()) {
+                connection.channel.close(); // the process does not read its replies
+            }
+        } catch (IOException e) {
+            LOG.debug("a process of PostgreSQL did not wait: pgdata={}", pgdata, e);
+        }
+    }
+}

@@ -32,7 +32,7 @@ import java.util.function.ToIntFunction;
  */
 public final class ReadThrough implements AutoCloseable {
 
-    /** Largest number of blocks asked for at once: 512 kB. */
+    /** The largest number of blocks in one request to the source: 512 kB. */
     public static final int MOST_BLOCKS = 64;
 
     private static final String MAP = "map";
@@ -68,12 +68,14 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Makes the presence map of a data directory. Its directories must be there; files in {@code sizes} are made when they
-     * are first asked for, but for those that {@link #put} or {@link #adopt} are called with. If a relation has an init fork, that one must be
-     * {@link #put} before PostgreSQL starts, and the relation's other forks must not be in {@code sizes}: recovery makes them.
+     * Creates the presence map of a data directory, whose subdirectories must exist. A file in {@code sizes} is created
+     * when it is first asked for, unless {@link #put} or {@link #adopt} is called for it.
      *
-     * @param shared where map and socket will be; must not exist; outside the data directory
-     * @param sizes  in blocks, at most a segment's
+     * <p>If a relation has an init fork, that fork must be {@link #put} before PostgreSQL starts. Its other forks must
+     * not be in {@code sizes}, because recovery creates them.
+     *
+     * @param shared a new directory for the map and the socket, outside the data directory
+     * @param sizes  in blocks, each at most one segment
      */
     public static void prepare(
             Path shared, OsUser user, SortedMap<RelationFile, Integer> sizes, ReadThroughSettings settings)
@@ -92,8 +94,8 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Makes the presence map of a data directory and serves it: as {@link #prepare} and {@link #open}, for a {@code shared}
-     * that exists and is empty, and a server that may be held already.
+     * Does what {@link #prepare} and {@link #open} do, for a {@code shared} directory that exists and is empty. The
+     * server may have been started and be held already.
      */
     public static ReadThrough create(
             Path pgdata,
@@ -107,9 +109,9 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Begins to serve a directory that was prepared, or was served by another agent that is gone.
+     * Starts to serve a directory that was prepared, or whose earlier agent has ended.
      *
-     * @throws IOException if the map is none, or the socket cannot be made
+     * @throws IOException if the file is not a presence map, or the socket cannot be created
      */
     public static ReadThrough open(
             Path pgdata, Path shared, OsUser user, BlockSource source, ReadThroughSettings settings)
@@ -138,10 +140,10 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Writes blocks that PostgreSQL is going to need; those that are there already stay as they are. Blocks for as long as
-     * that takes.
+     * Writes blocks that PostgreSQL is going to need, and returns when they are written. Blocks that are already local
+     * stay as they are.
      *
-     * @param blocks whole ones
+     * @param blocks whole blocks
      */
     public void put(RelationFile file, int first, ByteBuffer blocks) throws IOException {
         int index = map.require(file);
@@ -162,8 +164,8 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Takes a whole file that somebody put into the data directory, before PostgreSQL starts. Never evicted: it need not be
-     * what the source has. One that the map does not list is whole anyway.
+     * Records that the caller has put a whole file into the data directory, before PostgreSQL starts. Its blocks count
+     * as changed, because they may differ from the source. A file that the map does not list is whole anyway.
      */
     public void adopt(RelationFile file) {
         int index = map.indexOf(file);
@@ -172,21 +174,27 @@ public final class ReadThrough implements AutoCloseable {
         }
     }
 
-    /** Takes blocks, as the source has them, of a file of the right size that is in the data directory, before PostgreSQL starts. */
+    /**
+     * Records, before PostgreSQL starts, that a file is in the data directory with the right size, and has these blocks
+     * as the source has them.
+     */
     public void present(BlockRange range) {
         map.markPresent(map.require(range.file()), range.first(), range.count(), PresenceMap.READABLE);
     }
 
-    /** The file is in the data directory, of the right size; its blocks are missing until somebody brings them. */
+    /**
+     * Records that a file is in the data directory with the right size. Its blocks stay missing until they are fetched
+     * or put.
+     */
     public void present(RelationFile file) {
         map.markPresent(map.require(file), 0, 0, PresenceMap.READABLE);
     }
 
     /**
-     * Lets PostgreSQL's processes read these blocks in the base image, until they are written: they are not fetched, not by {@link #fetch}
-     * either. To be called once, before PostgreSQL starts.
+     * Lets PostgreSQL's processes read these blocks in the base image until they are written. They are never fetched,
+     * not even by {@link #fetch}. Must be called at most once, before PostgreSQL starts.
      *
-     * @param image has them as the source does, in files of the same names
+     * @param image has the blocks as the source has them, in files of the same names
      */
     public void readInImage(Path image, List<BlockRange> ranges) throws IOException {
         Files.createSymbolicLink(shared.resolve(IMAGE), image.toAbsolutePath());
@@ -203,7 +211,7 @@ public final class ReadThrough implements AutoCloseable {
         return map.indexOf(file) >= 0;
     }
 
-    /** Whether a file that the map lists, and that is there, is not what the source has. */
+    /** Whether a listed file may differ from the source. One that is not in the data directory counts as changed. */
     public boolean isChanged(RelationFile file) throws IOException {
         int index = map.require(file);
         return map.place(index) != PresenceMap.HERE
@@ -211,48 +219,48 @@ public final class ReadThrough implements AutoCloseable {
                 || Files.size(pgdata.resolve(file.path())) != (long) map.blocks(index) * RelationFile.BLOCK;
     }
 
-    /** The files that the map lists and that are not in the data directory: they are what the source has. */
+    /** Returns the listed files that are not in the data directory yet, and so are the same as in the source. */
     public List<RelationFile> absent() {
         return map.absent();
     }
 
     /**
-     * The blocks of a file that may differ from what the source has, of those that the map lists.
+     * Returns the listed blocks of a file that may differ from the source.
      *
-     * @return empty if the file is not listed, or its name means another one by now
+     * @return empty if the file is not listed, is not there yet, or its name now belongs to another file
      */
     public Optional<BitSet> changed(RelationFile file) {
         return map.changed(file);
     }
 
     /**
-     * Goes over to a newer state of the same files, for instance the next snapshot: what is missing comes from there from now on,
-     * and blocks that were changed here and are there as they are here may be evicted.
+     * Switches to a newer source of the same files, such as the next snapshot. Missing blocks come from it from now on,
+     * and changed blocks of which it has the same version may be evicted.
      *
-     * <p>That a missing block is the same there as it was in the source so far is true because whatever changes a block writes it
-     * here. The newer state must be one of this very server's past. And every transaction that was running when that state was
-     * behind the server must have ended: blocks that went through redo have lost the command ids by which a transaction tells what
-     * it has done itself, and the marks by which VACUUM finds pages of an index that were split meanwhile.
+     * <p>A missing block is the same in both sources, because every change of a block writes it locally. The newer
+     * source must come from this server's own history. Every transaction that was running when the server passed
+     * {@code end} must have ended. The reason is that redo loses the command IDs by which a transaction recognises its
+     * own changes, and the marks by which VACUUM finds index pages that were split meanwhile.
      *
-     * @param end   of the newer state: it has no newer block
-     * @param sizes of the newer state's files, in blocks; 0 for one that it does not have
-     * @return false, and nothing has changed, if the newer state lacks a block that may have to be fetched: of a file that is being
-     *     truncated or removed right now. A later state will do
+     * @param end   the LSN at which the newer source ends; it has no newer block
+     * @param sizes the sizes of the newer source's files in blocks, and 0 for a file that it does not have
+     * @return false, with nothing changed, if the newer source lacks a block that may have to be fetched. That happens
+     *     while a file is being truncated or removed, so a later snapshot will do
      */
     public boolean moveTo(BlockSource newer, Lsn end, ToIntFunction<RelationFile> sizes) {
         return evictor.switchSource(newer, end, sizes);
     }
 
-    /** All blocks of a file that the map lists; empty if it has none. */
+    /** Returns all blocks of a listed file, or empty if it has none. */
     public Optional<BlockRange> all(RelationFile file) {
         int blocks = map.blocks(map.require(file));
         return blocks == 0 ? Optional.empty() : Optional.of(new BlockRange(file, 0, blocks));
     }
 
     /**
-     * Fetches everything that is missing: what a server without the library needs before it starts.
+     * Fetches everything that is missing. A server without the library needs that before it starts.
      *
-     * @return fails if something could not be had in time
+     * @return fails if a block could not be fetched in time
      */
     public CompletionStage<Void> hydrate() {
         List<BlockRange> all = new ArrayList<>();
@@ -270,57 +278,59 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Fetches what is missing of these blocks, in this order, a few at a time. Files that are not there, or shorter, are no error.
+     * Fetches those of the blocks that are missing, in this order and a few at a time. Files that are not listed and
+     * blocks beyond the end of a file are skipped.
      *
-     * @return completes when all are there; fails at the first that could not be had in time, and fetches no more then
+     * @return completes when all blocks are local; fails, and fetches no more, when one could not be fetched in time
      */
     public CompletionStage<Void> fetch(List<BlockRange> ranges) {
         return fetcher.fetch(ranges);
     }
 
     /**
-     * As {@link #fetch}, for all that recovery is going to read and ask for ahead: what it asks for ahead meanwhile is not fetched for
-     * that, as it comes anyhow, and sooner so.
+     * Does what {@link #fetch} does, for all the blocks that recovery is going to read. Recovery's own hints at single
+     * blocks are ignored meanwhile, because this fetch brings those blocks sooner.
      */
     public CompletionStage<Void> foresee(List<BlockRange> ranges) {
         return fetcher.fetchForRecovery(ranges);
     }
 
     /**
-     * What has been read or written and is still here, in the order of files: what the next generation will need soon.
+     * Returns the local blocks that have been read or written, in the order of the files. The next generation will need
+     * them soon.
      *
-     * @param most number of blocks
+     * @param most the largest number of blocks to return
      */
     public List<BlockRange> used(int most) {
         return map.used(most);
     }
 
-    /** Looks at all states: some milliseconds for each gigabyte of the database. */
+    /** Scans the states of all blocks, which takes some milliseconds for each gigabyte of the database. */
     public ReadThroughFigures figures() {
         return statistics.figures();
     }
 
     /**
-     * As {@link #figures}, at a small part of the cost: blocks are counted again only when the last count was long ago, and seldom while
-     * nobody uses them.
+     * A much cheaper form of {@link #figures}: it counts the blocks again only when the last count is old, and seldom
+     * while the cache is idle.
      */
     public ReadThroughFigures recentFigures() {
         return statistics.recentFigures();
     }
 
     /**
-     * Gives back the disk space of blocks that the source has as they are, those first that were not read for longest. What was
-     * changed here the source may have since {@link #moveTo}.
-     * Blocks for as long as that takes.
+     * Gives back the disk space of blocks that the source also has, beginning with those that were not used recently,
+     * and returns when that is done. Changed blocks can be among them only after {@link #moveTo}.
      *
-     * @return how many: fewer than {@code blocks} if there are no more, or the file system cannot
-     * @throws IOException if the program that does it was not built, or has failed
+     * @return the number of evicted blocks, which is less than {@code blocks} if there are no more or the file system
+     *     has no holes
+     * @throws IOException if the program that punches holes was not built or has failed
      */
     public long evict(long blocks) throws IOException {
         return evictor.evict(blocks);
     }
 
-    /** Stops serving; reads that need something wait for another agent then. Files stay. Does not block. */
+    /** Stops serving, without blocking. The files stay, and reads of missing blocks wait for another agent. */
     @Override
     public void close() {
         loop.close();

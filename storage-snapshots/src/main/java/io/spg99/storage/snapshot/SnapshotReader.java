@@ -91,20 +91,20 @@ public final class SnapshotReader {
             read(file(only), only.first(), only.count(), copying(only.first(), result, 0));
             return result;
         }
-        Gathering gathering = new Gathering(result);
+        ScatteredRead scattered = new ScatteredRead(result);
         int offset = 0;
         for (BlockRange range : ranges) {
             SnapshotFile file = file(range);
             for (SnapshotFile.Run run : file.runs(range.first(), range.count())) {
                 if (run.layer() >= 0) {
-                    gathering.want(run, offset);
+                    scattered.want(run, offset);
                 } else {
                     readRun(file, run, copying(run.first(), result, offset));
                 }
                 offset += run.count() * Blocks.SIZE;
             }
         }
-        gathering.read(this::layer);
+        scattered.read(this::layer);
         return result;
     }
 

@@ -11,7 +11,7 @@ import java.util.TreeMap;
  * One read of blocks that are scattered over layers. Each group is decompressed once, and all of them into the same array: recovery wants
  * a few blocks of each of thousands, and new memory for each would take half as long again as decompressing it. For one thread.
  */
-final class Gathering {
+final class ScatteredRead {
 
     /** Groups that lie no further from each other are read at once: what is between them costs less than another request. */
     private static final int NEAR = 8;
@@ -32,7 +32,7 @@ final class Gathering {
     private final byte[] result;
 
     /** @param result where {@link #read} puts the blocks */
-    Gathering(byte[] result) {
+    ScatteredRead(byte[] result) {
         this.result = result;
     }
 

@@ -3,6 +3,7 @@
 # is a cross compiler. Never fails the build: PostgreSQL starts without them.
 set -u
 here=$(dirname "$0")
+postgres="$here/../../../../postgres-runtime/src/main/c"
 case "$(uname -s)-$(uname -m)" in
     Linux-x86_64) own=amd64 other=arm64v8 cross=aarch64-linux-gnu-gcc ;;
     Linux-aarch64) own=arm64v8 other=amd64 cross=x86_64-linux-gnu-gcc ;;
@@ -11,11 +12,11 @@ esac
 
 # $1: name of the source; $2: what is missing without it
 library() {
-    [ "$out/$1.so" -nt "$here/$1.c" ] && return
+    [ "$out/$1.so" -nt "$here/$1.c" ] && [ "$out/$1.so" -nt "$postgres/spg99_postgres.h" ] && return
     for cc in $compilers; do
         if command -v "$cc" >/dev/null 2>&1; then
             mkdir -p "$out"
-            if "$cc" -std=c11 -O2 -fPIC -shared -Wall -Wextra -Werror -fvisibility=hidden -o "$out/$1.so.new" "$here/$1.c"; then
+            if "$cc" -std=c11 -O2 -fPIC -shared -Wall -Wextra -Werror -fvisibility=hidden -I "$postgres" -o "$out/$1.so.new" "$here/$1.c"; then
                 mv "$out/$1.so.new" "$out/$1.so"
             else
                 rm -f "$out/$1.so.new"

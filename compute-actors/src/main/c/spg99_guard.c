@@ -19,9 +19,8 @@
  * And it spares the first connection of such a server the making of PostgreSQL's relation cache files, where those are known that
  * the last server left when it had shut down at this end of the WAL: PostgreSQL removes them at every start.
  *
- * No PostgreSQL headers are needed: what is used is declared here, as PostgreSQL 17 has it on 64-bit Linux. Layouts do
- * not change within a major version; the magic block makes PostgreSQL refuse this library in any other one, and
- * _PG_init checks what it can before it touches anything. Refusing to load means that the server does not start.
+ * _PG_init checks what it can of the declarations in spg99_postgres.h before it touches anything. If the library
+ * refuses to load, the server does not start.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -36,163 +35,24 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#define EXPORT __attribute__((visibility("default")))
+#include "spg99_postgres.h"
 
-_Static_assert(sizeof(void *) == 8, "64-bit only");
-
-/* fmgr.h: the magic block. PostgreSQL compares it byte by byte. */
-typedef struct
-{
-    int len;
-    int version;      /* major version * 100 */
-    int funcmaxargs;
-    int indexmaxkeys;
-    int namedatalen;
-    int float8byval;
-    char abi_extra[32];
-} Pg_magic_struct;
-
-EXPORT const Pg_magic_struct *Pg_magic_func(void);
-
-const Pg_magic_struct *
-Pg_magic_func(void)
-{
-    static const Pg_magic_struct magic = {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"};
-
-    return &magic;
-}
-
-/* elog.h: the head of ErrorData, up to what we use. */
-typedef struct
-{
-    int elevel;
-    bool output_to_server;
-    bool output_to_client;
-    bool hide_stmt;
-    bool hide_ctx;
-    const char *filename;
-    int lineno;
-    const char *funcname;
-    const char *domain;
-    const char *context_domain;
-    int sqlerrcode;
-    char *message;
-} ErrorData;
-
-typedef void (*emit_log_hook_type)(ErrorData *edata);
-extern emit_log_hook_type emit_log_hook;
-
-#define LOG 15
-#define WARNING 19
-#define FATAL 22
-
-extern bool errstart_cold(int elevel, const char *domain);
-extern int errmsg_internal(const char *fmt, ...);
-extern void errfinish(const char *filename, int lineno, const char *funcname);
-
-/* xlog.h: end of the last record this backend wrote; while it waits, that is its commit record. */
-typedef uint64_t XLogRecPtr;
-extern XLogRecPtr XactLastRecEnd;
-
-/* walsender_private.h: the head of WalSndCtlData. Index 1 is SYNC_REP_WAIT_FLUSH. */
-typedef struct
-{
-    struct
-    {
-        void *prev;
-        void *next;
-    } SyncRepQueue[3];
-    XLogRecPtr lsn[3];
-    uint8_t sync_standbys_status;
-} WalSndCtlData;
-
-extern WalSndCtlData *WalSndCtl;
-
-#define SYNC_REP_WAIT_FLUSH 1
-
-/* miscadmin.h, auth.h */
-extern int PostmasterPid;
-extern bool IsUnderPostmaster;
-extern bool process_shared_preload_libraries_in_progress;
-
-typedef void (*ClientAuthentication_hook_type)(void *port, int status);
-extern ClientAuthentication_hook_type ClientAuthentication_hook;
-
-/* guc.h, guc_tables.h: a GUC record of type enum. */
-struct config_enum_entry
-{
-    const char *name;
-    int val;
-    bool hidden;
-};
-
-struct config_generic
-{
-    const char *name;
-    int context;
-    int group;
-    const char *short_desc;
-    const char *long_desc;
-    int flags;
-    int vartype;
-    int status;
-    int source;
-    int reset_source;
-    int scontext;
-    int reset_scontext;
-    uint32_t srole;
-    uint32_t reset_srole;
-    void *stack;
-    void *extra;
-    void *nondef_link[2];
-    void *stack_link;
-    void *report_link;
-    char *last_reported;
-    char *sourcefile;
-    int sourceline;
-};
-
-struct config_enum
-{
-    struct config_generic gen;
-    int *variable;
-    int boot_val;
-    const struct config_enum_entry *options;
-};
-
-#define PGC_ENUM 4
-
-extern struct config_generic *find_option(const char *name, bool create_placeholders, bool skip_errors, int elevel);
-extern int synchronous_commit;
-
-/* ipc.h, shmem.h, miscadmin.h, guc.h */
-#define PGC_POSTMASTER 1
-#define PGC_S_OVERRIDE 10
-extern void *ShmemInitStruct(const char *name, size_t size, bool *found);
-extern void SetDataDir(const char *dir);
-extern void AddToDataDirLockFile(int target_line, const char *str);
-#define LOCK_FILE_LINE_DATA_DIR 2
-#define LOCK_FILE_LINE_PORT 4
-typedef void (*shmem_startup_hook_type)(void);
-extern shmem_startup_hook_type shmem_startup_hook;
-extern void SetConfigOption(const char *name, const char *value, int context, int source);
-extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
-
-/* autovacuum.h: the setting autovacuum. */
-extern bool autovacuum_start_daemon;
-
-/* latch.h */
-extern void *MyLatch;
-extern void SetLatch(void *latch);
-
-/* xact.h: SyncCommitLevel; "on" is REMOTE_FLUSH. */
-#define SYNCHRONOUS_COMMIT_REMOTE_FLUSH 3
+PG_MODULE_MAGIC;
 
 /* guc_tables.c: what we expect to find. */
 static const struct config_enum_entry expected_options[] = {
-    {"local", 1, false}, {"remote_write", 2, false}, {"remote_apply", 4, false}, {"on", 3, false},
-    {"off", 0, false},   {"true", 3, true},          {"false", 0, true},         {"yes", 3, true},
-    {"no", 0, true},     {"1", 3, true},             {"0", 0, true},             {NULL, 0, false}};
+    {"local", SYNCHRONOUS_COMMIT_LOCAL_FLUSH, false},
+    {"remote_write", SYNCHRONOUS_COMMIT_REMOTE_WRITE, false},
+    {"remote_apply", SYNCHRONOUS_COMMIT_REMOTE_APPLY, false},
+    {"on", SYNCHRONOUS_COMMIT_REMOTE_FLUSH, false},
+    {"off", SYNCHRONOUS_COMMIT_OFF, false},
+    {"true", SYNCHRONOUS_COMMIT_REMOTE_FLUSH, true},
+    {"false", SYNCHRONOUS_COMMIT_OFF, true},
+    {"yes", SYNCHRONOUS_COMMIT_REMOTE_FLUSH, true},
+    {"no", SYNCHRONOUS_COMMIT_OFF, true},
+    {"1", SYNCHRONOUS_COMMIT_REMOTE_FLUSH, true},
+    {"0", SYNCHRONOUS_COMMIT_OFF, true},
+    {NULL, 0, false}};
 
 /* What we put in its place. "on" comes first: SHOW prints the first word with the value. */
 #define ALWAYS SYNCHRONOUS_COMMIT_REMOTE_FLUSH
@@ -328,7 +188,7 @@ guard_emit_log(ErrorData *edata)
 
 /* Runs in every client backend before it is let in. */
 static void
-guard_authentication(void *port, int status)
+guard_authentication(Port *port, int status)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != PostmasterPid)
@@ -339,8 +199,7 @@ guard_authentication(void *port, int status)
         next_authentication_hook(port, status);
 }
 
-/* pg_control.h: sizeof(ControlFileData). */
-#define CONTROL_FILE_SIZE 296
+#define CONTROL_FILE_SIZE ((int) sizeof(ControlFileData))
 
 static void
 read_control_file(char *content)
@@ -468,8 +327,6 @@ hold_startup_process(void)
     read_settings();
     read_control_file(shared_control);
 }
-
-EXPORT void _PG_init(void);
 
 void
 _PG_init(void)

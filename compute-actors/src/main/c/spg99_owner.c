@@ -11,8 +11,6 @@
  *  4. No process of a PostgreSQL server logs in through a Unix socket: dblink and postgres_fdw run as the same user of the operating
  *     system as the agent does, which is all that those sockets ask for.
  *  5. An owner whom his own login trigger keeps out is written down: the agent disables it.
- *
- * As in spg99_guard.c, what is used of PostgreSQL is declared here as it is in version 17 on 64-bit Linux.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -25,194 +23,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define EXPORT __attribute__((visibility("default")))
+#include "spg99_postgres.h"
 
-_Static_assert(sizeof(void *) == 8, "64-bit only");
+PG_MODULE_MAGIC;
 
-typedef uint32_t Oid;
-typedef uintptr_t Datum;
-
-/* fmgr.h: the magic block. PostgreSQL compares it byte by byte. */
-typedef struct
-{
-    int len;
-    int version; /* major version * 100 */
-    int funcmaxargs;
-    int indexmaxkeys;
-    int namedatalen;
-    int float8byval;
-    char abi_extra[32];
-} Pg_magic_struct;
-
-EXPORT const Pg_magic_struct *Pg_magic_func(void);
-
-const Pg_magic_struct *
-Pg_magic_func(void)
-{
-    static const Pg_magic_struct magic = {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"};
-
-    return &magic;
-}
-
-/* elog.h */
-typedef struct
-{
-    int elevel;
-    char between[52];
-    char *message;
-} ErrorData;
-
-#define LOG 15
-#define NOTICE 18
-#define ERROR 21
-#define FATAL 22
-
-typedef void (*emit_log_hook_type)(ErrorData *edata);
-extern emit_log_hook_type emit_log_hook;
-extern sigjmp_buf *PG_exception_stack;
-extern void *error_context_stack;
-extern void pg_re_throw(void) __attribute__((noreturn));
-extern bool errstart(int elevel, const char *domain);
-extern int errcode(int sqlerrcode);
-extern int errmsg_internal(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-extern int errhint(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-extern void errfinish(const char *filename, int lineno, const char *funcname);
-
-/* errcodes.h */
-#define INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
-#define UNDEFINED_FILE 16908805         /* 58P01 */
-
-/* nodetags.h, parsenodes.h, plannodes.h, value.h */
-enum
-{
-    T_CreateExtensionStmt = 163,
-    T_CreateEventTrigStmt = 179,
-    T_CreateRoleStmt = 182,
-    T_AlterRoleStmt = 183,
-    T_DropRoleStmt = 185,
-    T_RenameStmt = 212,
-    T_TransactionStmt = 222,
-    T_CreatedbStmt = 229,
-    T_DropdbStmt = 233,
-    T_AlterSystemStmt = 234,
-    T_CreateTableSpaceStmt = 159,
-    T_CreateSubscriptionStmt = 260,
-};
-
-enum
-{
-    OBJECT_DATABASE = 9,
-    OBJECT_ROLE = 33
-};
-
-typedef struct
-{
-    int type;
-    int length;
-    int max_length;
-    void **elements;
-} List;
-
-typedef struct
-{
-    int type;
-    char *defnamespace;
-    char *defname;
-    void *arg;
-} DefElem;
-
-typedef struct
-{
-    int type;
-    bool boolval;
-} Boolean;
-
-/* Each of these structures begins so: a name, or a specification of a role; then options, or what to do without it. */
-typedef struct
-{
-    int type;
-    int renameType; /* of RenameStmt only */
-    union
-    {
-        char *name;
-        const void *role;
-    };
-    union
-    {
-        List *options;
-        bool missing_ok;
-    };
-} Statement;
-
-typedef struct
-{
-    int type;
-    char between[116];
-    Statement *utilityStmt;
-} PlannedStmt;
-
-_Static_assert(offsetof(PlannedStmt, utilityStmt) == 120 && offsetof(ErrorData, message) == 56, "as in PostgreSQL 17");
-
-/* utility.h */
 #define UTILITY_PARAMETERS                                                                                             \
-    PlannedStmt *planned, const char *text, bool read_only_tree, int context, void *parameters, void *environment,     \
-        void *destination, void *completion
+    PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,                        \
+        ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination, QueryCompletion *completion
 #define UTILITY_ARGUMENTS planned, text, read_only_tree, context, parameters, environment, destination, completion
 
-typedef void (*ProcessUtility_hook_type)(UTILITY_PARAMETERS);
-extern ProcessUtility_hook_type ProcessUtility_hook;
-extern void standard_ProcessUtility(UTILITY_PARAMETERS);
+/* A statement as the kind of node that its tag says it is. */
+#define AS(kind, statement) ((const kind *) (statement))
 
-/* libpq-be.h, auth.h */
-typedef struct
-{
-    int sock;
-    char between[324];
-    char *user_name;
-} Port;
-
-_Static_assert(offsetof(Port, user_name) == 328, "as in PostgreSQL 17");
-
-typedef void (*ClientAuthentication_hook_type)(Port *port, int status);
-extern ClientAuthentication_hook_type ClientAuthentication_hook;
-extern Port *MyProcPort;
-
-/* miscadmin.h, event_trigger.h, acl.h, syscache.h, dependency.h, spi.h, xact.h, guc.h, dbcommands.h */
-#define BOOTSTRAP_SUPERUSER 10
-#define LOCAL_USER_CHANGE 1
-#define DATABASEOID 21
-#define DATDBA 3
-#define EVENT_TRIGGERS 3466
-#define XACT_EVENT_COMMIT 0
-#define PGC_POSTMASTER 1
-#define PGC_S_OVERRIDE 10
-extern Oid MyDatabaseId;
-extern bool MyDatabaseHasLoginEventTriggers;
-extern bool process_shared_preload_libraries_in_progress;
-extern char my_exec_path[];
-extern bool event_triggers;
-extern bool superuser(void);
-extern void GetUserIdAndSecContext(Oid *user, int *context);
-extern void SetUserIdAndSecContext(Oid user, int context);
-extern char *GetUserNameFromId(Oid role, bool missing_ok);
-extern Oid get_rolespec_oid(const void *role, bool missing_ok);
-extern Oid get_role_oid(const char *name, bool missing_ok);
-extern bool has_privs_of_role(Oid member, Oid role);
-extern Oid get_database_oid(const char *name, bool missing_ok);
-extern Oid get_event_trigger_oid(const char *name, bool missing_ok);
-extern void get_share_path(const char *program, char *path);
-extern void *SearchSysCache1(int cache, Datum key);
-extern Datum SysCacheGetAttrNotNull(int cache, void *tuple, int16_t attribute);
-extern void ReleaseSysCache(void *tuple);
-extern void CommandCounterIncrement(void);
-extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
-extern int SPI_connect(void);
-extern int SPI_execute(const char *command, bool read_only, long limit);
-extern int SPI_finish(void);
-extern void RegisterXactCallback(void (*callback)(int event, void *argument), void *argument);
-extern void SetConfigOption(const char *name, const char *value, int context, int source);
-
-#define PATH 1024 /* MAXPGPATH */
 #define PLATFORM "spg99_"
 #define AGENT "spg99_agent"
 
@@ -235,7 +57,7 @@ refuse(const char *what, const char *hint)
 {
     if (errstart(ERROR, NULL))
     {
-        errcode(INSUFFICIENT_PRIVILEGE);
+        errcode(ERRCODE_INSUFFICIENT_PRIVILEGE);
         errmsg_internal("permission denied to %s", what);
         errhint("%s", hint);
         errfinish(__FILE__, __LINE__, __func__);
@@ -254,12 +76,12 @@ proceed(UTILITY_PARAMETERS)
 static Oid
 database_owner(void)
 {
-    void *tuple = SearchSysCache1(DATABASEOID, MyDatabaseId);
+    HeapTuple tuple = SearchSysCache1(DATABASEOID, MyDatabaseId);
     Oid owner;
 
     if (tuple == NULL)
         return 0;
-    owner = (Oid) SysCacheGetAttrNotNull(DATABASEOID, tuple, DATDBA);
+    owner = (Oid) SysCacheGetAttrNotNull(DATABASEOID, tuple, Anum_pg_database_datdba);
     ReleaseSysCache(tuple);
     return owner;
 }
@@ -281,7 +103,7 @@ static void
 proceed_without_event_triggers(UTILITY_PARAMETERS)
 {
     sigjmp_buf *outer = PG_exception_stack;
-    void *outer_context = error_context_stack;
+    ErrorContextCallback *outer_context = error_context_stack;
     sigjmp_buf here;
 
     if (sigsetjmp(here, 0) == 0)
@@ -306,14 +128,14 @@ proceed_without_event_triggers(UTILITY_PARAMETERS)
 static void
 create_event_trigger(UTILITY_PARAMETERS)
 {
-    const char *name = planned->utilityStmt->name;
+    const char *name = AS(CreateEventTrigStmt, planned->utilityStmt)->trigname;
     char command[192];
     Oid user;
     int rights;
     Oid trigger;
 
     GetUserIdAndSecContext(&user, &rights);
-    SetUserIdAndSecContext(BOOTSTRAP_SUPERUSER, rights | LOCAL_USER_CHANGE);
+    SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, rights | SECURITY_LOCAL_USERID_CHANGE);
     proceed(UTILITY_ARGUMENTS);
     CommandCounterIncrement();
     trigger = get_event_trigger_oid(name, false);
@@ -324,19 +146,24 @@ create_event_trigger(UTILITY_PARAMETERS)
     SPI_connect();
     SPI_execute(command, false, 0);
     SPI_finish();
-    changeDependencyOnOwner(EVENT_TRIGGERS, trigger, user);
+    changeDependencyOnOwner(EventTriggerRelationId, trigger, user);
     CommandCounterIncrement();
     SetUserIdAndSecContext(user, rights);
 }
 
 /*** What is refused ***/
 
+_Static_assert(offsetof(CreateRoleStmt, options) == offsetof(AlterRoleStmt, options), "option reads both alike");
+
+/* Finds an option of CREATE ROLE or ALTER ROLE. */
 static DefElem *
-option(const Statement *statement, const char *name)
+option(const Node *statement, const char *name)
 {
-    for (int i = 0; statement->options != NULL && i < statement->options->length; i++)
+    const List *options = AS(CreateRoleStmt, statement)->options;
+
+    for (int i = 0; options != NULL && i < options->length; i++)
     {
-        DefElem *element = statement->options->elements[i];
+        DefElem *element = options->elements[i].ptr_value;
 
         if (strcmp(element->defname, name) == 0)
             return element;
@@ -345,7 +172,7 @@ option(const Statement *statement, const char *name)
 }
 
 static bool
-asks_for(const Statement *statement, const char *name)
+asks_for(const Node *statement, const char *name)
 {
     DefElem *element = option(statement, name);
 
@@ -353,7 +180,7 @@ asks_for(const Statement *statement, const char *name)
 }
 
 static void
-check_attributes(const Statement *statement)
+check_attributes(const Node *statement)
 {
     if (asks_for(statement, "superuser"))
         refuse("make a superuser", "Grant the role pg_read_all_data, pg_write_all_data or pg_monitor instead.");
@@ -376,8 +203,8 @@ check_extension(const char *name)
                                         "jsonb_plperlu", "hstore_plperlu", "hstore_plpython3u", "jsonb_plpython3u",
                                         "ltree_plpython3u"};
     static const char hint[] = "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted shows what can be created.";
-    char share[PATH];
-    char control[2 * PATH];
+    char share[MAXPGPATH];
+    char control[2 * MAXPGPATH];
 
     for (size_t i = 0; i < sizeof(never) / sizeof(never[0]); i++)
         if (strcmp(name, never[i]) == 0)
@@ -387,7 +214,7 @@ check_extension(const char *name)
         snprintf(control, sizeof(control), "%s/extension/%s.control", share, name) < (int) sizeof(control) &&
         access(control, F_OK) != 0 && errstart(ERROR, NULL))
     {
-        errcode(UNDEFINED_FILE);
+        errcode(ERRCODE_UNDEFINED_FILE);
         errmsg_internal("extension \"%s\" is not available", name);
         errhint("%s", hint);
         errfinish(__FILE__, __LINE__, __func__);
@@ -396,7 +223,7 @@ check_extension(const char *name)
 
 /* Raises an error, or lets the statement go on. */
 static void
-check(const Statement *statement)
+check(const Node *statement)
 {
     switch (statement->type)
     {
@@ -406,11 +233,11 @@ check(const Statement *statement)
                    "They have the same user and password.");
             break;
         case T_DropdbStmt:
-            if (get_database_oid(statement->name, true) != 0)
+            if (get_database_oid(AS(DropdbStmt, statement)->dbname, true) != 0)
                 refuse("drop database", "Databases are deleted through the API: DELETE /v2/tenants/{tenant}/dbs/{database}.");
             break;
         case T_RenameStmt:
-            if (statement->renameType == OBJECT_DATABASE)
+            if (AS(RenameStmt, statement)->renameType == OBJECT_DATABASE)
                 refuse("rename database", "Its name is part of the address that clients have. Create another one through the API: "
                                           "POST /v2/tenants/{tenant}/dbs.");
             break;
@@ -426,16 +253,17 @@ check(const Statement *statement)
             refuse("create subscription", "Logical replication is not offered. postgres_fdw and dblink read from other servers.");
             break;
         case T_CreateExtensionStmt:
-            check_extension(statement->name);
+            check_extension(AS(CreateExtensionStmt, statement)->extname);
             break;
         case T_CreateRoleStmt:
-            if (strncmp(statement->name, PLATFORM, strlen(PLATFORM)) == 0)
+            if (strncmp(AS(CreateRoleStmt, statement)->role, PLATFORM, strlen(PLATFORM)) == 0)
                 refuse("create a role whose name begins with \"" PLATFORM "\"", "Choose another name.");
             check_attributes(statement);
             break;
         case T_AlterRoleStmt:
             check_attributes(statement);
-            if (option(statement, "password") != NULL && get_rolespec_oid(statement->role, true) == database_owner())
+            if (option(statement, "password") != NULL &&
+                get_rolespec_oid(AS(AlterRoleStmt, statement)->role, true) == database_owner())
                 refuse("change the password of the database's owner",
                        "It is the tenant's, for all of its databases, and the API gives a new one: "
                        "POST /v2/tenants/{tenant}/credentials/rotate.");
@@ -468,34 +296,36 @@ tell_agent(void)
 }
 
 static void
-at_end_of_transaction(int event, void *argument)
+at_end_of_transaction(XactEvent event, void *argument)
 {
     bool tell = logins_changed && event == XACT_EVENT_COMMIT;
 
     (void) argument;
-    if (event <= 4) /* commit, abort, prepare: not what comes before them */
+    if (event <= XACT_EVENT_PREPARE) /* commit, abort, prepare: not what comes before them */
         logins_changed = false;
     if (tell)
         tell_agent();
 }
 
 static bool
-changes_logins(const Statement *statement)
+changes_logins(const Node *statement)
 {
     return (statement->type == T_CreateRoleStmt && asks_for(statement, "canlogin")) || statement->type == T_AlterRoleStmt ||
            statement->type == T_DropRoleStmt ||
-           (statement->type == T_RenameStmt && statement->renameType == OBJECT_ROLE);
+           (statement->type == T_RenameStmt && AS(RenameStmt, statement)->renameType == OBJECT_ROLE);
 }
 
 static void
-say_how_to_log_in(const Statement *statement)
+say_how_to_log_in(const Node *statement)
 {
     char *owner = GetUserNameFromId(database_owner(), true);
 
     if (owner != NULL && asks_for(statement, "canlogin") && option(statement, "password") != NULL &&
         errstart(NOTICE, NULL))
     {
-        errmsg_internal("role \"%s\" logs in as user \"%s.%s\"", statement->name, statement->name, owner);
+        const char *role = AS(CreateRoleStmt, statement)->role;
+
+        errmsg_internal("role \"%s\" logs in as user \"%s.%s\"", role, role, owner);
         errfinish(__FILE__, __LINE__, __func__);
     }
 }
@@ -505,7 +335,7 @@ say_how_to_log_in(const Statement *statement)
 static void
 owner_utility(UTILITY_PARAMETERS)
 {
-    Statement *statement = planned->utilityStmt;
+    Node *statement = planned->utilityStmt;
 
     /* ROLLBACK comes also when nothing can be looked up any more. */
     if (statement->type == T_TransactionStmt || (superuser() && !event_triggers))
@@ -532,7 +362,7 @@ owner_utility(UTILITY_PARAMETERS)
 static bool
 is_postgres(const char *process)
 {
-    char program[PATH];
+    char program[MAXPGPATH];
     ssize_t length = readlink(process, program, sizeof(program) - 1);
     const char *name;
 
@@ -557,7 +387,7 @@ owner_authentication(Port *port, int status)
         snprintf(process, sizeof(process), "/proc/%d/exe", (int) peer.pid);
         if (is_postgres(process) && errstart(FATAL, NULL))
         {
-            errcode(INSUFFICIENT_PRIVILEGE);
+            errcode(ERRCODE_INSUFFICIENT_PRIVILEGE);
             errmsg_internal("a server's own processes cannot log in here");
             errhint("Use the host, port, user and password that clients use.");
             errfinish(__FILE__, __LINE__, __func__);
@@ -585,8 +415,6 @@ owner_emit_log(ErrorData *edata)
     if (next_emit_log)
         next_emit_log(edata);
 }
-
-EXPORT void _PG_init(void);
 
 void
 _PG_init(void)

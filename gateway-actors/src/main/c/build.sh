@@ -3,6 +3,7 @@
 # cross compiler. Never fails the build: the Gateway asks PostgreSQL after each transaction where there is none.
 set -u
 here=$(dirname "$0")
+postgres="$here/../../../../postgres-runtime/src/main/c"
 case "$(uname -s)-$(uname -m)" in
     Linux-x86_64) own=amd64 other=arm64v8 cross=aarch64-linux-gnu-gcc ;;
     Linux-aarch64) own=arm64v8 other=amd64 cross=x86_64-linux-gnu-gcc ;;
@@ -12,11 +13,11 @@ esac
 # $1: directory; $2: compilers to look for
 build() {
     library="$1/spg99_session.so"
-    [ "$library" -nt "$here/spg99_session.c" ] && return
+    [ "$library" -nt "$here/spg99_session.c" ] && [ "$library" -nt "$postgres/spg99_postgres.h" ] && return
     for cc in $2; do
         command -v "$cc" >/dev/null 2>&1 || continue
         mkdir -p "$1"
-        if "$cc" -std=gnu11 -O2 -fPIC -shared -Wall -Wextra -Werror -fvisibility=hidden -o "$library.new" "$here/spg99_session.c"; then
+        if "$cc" -std=gnu11 -O2 -fPIC -shared -Wall -Wextra -Werror -fvisibility=hidden -I "$postgres" -o "$library.new" "$here/spg99_session.c"; then
             mv "$library.new" "$library"
         else
             rm -f "$library.new"

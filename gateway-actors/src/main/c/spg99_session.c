@@ -18,8 +18,8 @@
  *
  * A backend that is lent to another client is made to forget such names by spg99.forget = 'my.foo,my.bar', when they are reset.
  *
- * No PostgreSQL headers are needed: what is used is declared here, as PostgreSQL 17 has it on 64-bit Linux, and checked as far as it
- * can be. Where a check fails nothing is reported, and the pooler asks.
+ * The library checks what it can of the declarations in spg99_postgres.h. If a check fails, it reports nothing, and
+ * the pooler asks.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,270 +28,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EXPORT __attribute__((visibility("default")))
+#include "spg99_postgres.h"
 
-_Static_assert(sizeof(void *) == 8, "64-bit only");
-
-typedef uint32_t Oid;
-
-/* fmgr.h: the magic block. PostgreSQL compares it byte by byte. */
-typedef struct
-{
-    int len;
-    int version; /* major version * 100 */
-    int funcmaxargs;
-    int indexmaxkeys;
-    int namedatalen;
-    int float8byval;
-    char abi_extra[32];
-} Pg_magic_struct;
-
-EXPORT const Pg_magic_struct *Pg_magic_func(void);
-
-const Pg_magic_struct *
-Pg_magic_func(void)
-{
-    static const Pg_magic_struct magic = {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"};
-
-    return &magic;
-}
-
-/* elog.h */
-#define LOG 15
-extern bool errstart_cold(int elevel, const char *domain);
-extern int errmsg_internal(const char *fmt, ...);
-extern void errfinish(const char *filename, int lineno, const char *funcname);
-
-/* libpq.h */
-typedef struct
-{
-    void (*comm_reset)(void);
-    int (*flush)(void);
-    int (*flush_if_writable)(void);
-    bool (*is_send_pending)(void);
-    int (*putmessage)(char type, const char *bytes, size_t length);
-    void (*putmessage_noblock)(char type, const char *bytes, size_t length);
-} PQcommMethods;
-
-extern const PQcommMethods *PqCommMethods;
-
-/* guc.h, guc_tables.h */
-typedef struct dlist_node
-{
-    struct dlist_node *prev;
-    struct dlist_node *next;
-} dlist_node;
-
-struct config_generic
-{
-    const char *name;
-    int context;
-    int group;
-    const char *short_desc;
-    const char *long_desc;
-    int flags;
-    int vartype;
-    int status;
-    int source;
-    int reset_source;
-    int scontext;
-    int reset_scontext;
-    uint32_t srole;
-    uint32_t reset_srole;
-    void *stack;
-    void *extra;
-    dlist_node nondef_link;
-    void *stack_link;
-    void *report_link;
-    char *last_reported;
-    char *sourcefile;
-    int sourceline;
-};
-
-_Static_assert(sizeof(struct config_generic) == 144, "as in guc_tables.h");
-
-struct config_string
-{
-    struct config_generic gen;
-    char **variable;
-    const char *boot_val;
-    void *hooks[3];
-    char *reset_val;
-    void *reset_extra;
-};
-
-#define GUC_SUPERUSER_ONLY 0x0400
-#define GUC_CUSTOM_PLACEHOLDER 0x0200
-#define PGC_S_GLOBAL 5
-#define PGC_S_DATABASE_USER 8
-#define PGC_S_SESSION 13
-#define PGC_USERSET 6
-#define PGC_S_DEFAULT 0
-
-extern struct config_generic *find_option(const char *name, bool create_placeholders, bool skip_errors, int elevel);
-extern struct config_generic **get_guc_variables(int *count);
-extern char *ShowGUCOption(struct config_generic *record, bool use_units);
-extern const char *GetConfigOptionResetString(const char *name);
-extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
-extern void SetConfigOption(const char *name, const char *value, int context, int source);
-extern void guc_free(void *ptr);
-extern void pfree(void *pointer);
-
-/* memnodes.h: the head of a context, up to what we use */
-typedef struct MemoryContextData
-{
-    int type;
-    bool is_reset;
-    bool allow_in_critical_section;
-    size_t allocated;
-    const void *methods;
-    struct MemoryContextData *parent;
-    struct MemoryContextData *firstchild;
-    struct MemoryContextData *prevchild;
-    struct MemoryContextData *nextchild;
-    const char *name;
-    const char *ident;
-} MemoryContextData;
-
-extern MemoryContextData *TopMemoryContext;
-
-/* dynahash.c, hsearch.h */
-typedef struct HTAB
-{
-    void *header;
-    void *directory;
-    void *functions[4];
-    MemoryContextData *context;
-    char *tabname;
-    bool shared;
-    bool fixed;
-    bool frozen;
-    size_t keysize;
-    long segment_size;
-    int segment_shift;
-} HTAB;
-
-typedef struct
-{
-    HTAB *table;
-    uint32_t bucket;
-    void *entry;
-} HASH_SEQ_STATUS;
-
-typedef struct
-{
-    const char *name;
-    struct config_generic *record;
-} GUCHashEntry;
-
-#define HASH_REMOVE 2
-extern long hash_get_num_entries(HTAB *table);
-extern void hash_seq_init(HASH_SEQ_STATUS *status, HTAB *table);
-extern void *hash_seq_search(HASH_SEQ_STATUS *status);
-extern void *hash_search(HTAB *table, const void *key, int action, bool *found);
-
-/* objectaccess.h */
-#define OAT_POST_CREATE 0
-#define OAT_DROP 1
-#define OAT_FUNCTION_EXECUTE 4
-typedef void (*object_access_hook_type)(int access, Oid class, Oid object, int part, void *argument);
-extern object_access_hook_type object_access_hook;
-
-/* utility.h, plannodes.h, parsenodes.h, nodetags.h */
-typedef struct
-{
-    char head[120];
-    const int *utility; /* a node; its first field is the tag */
-} PlannedStmt;
-
-#define T_AlterRoleSetStmt 184
-#define T_ListenStmt 220
-#define T_UnlistenStmt 221
-#define T_TransactionStmt 222
-#define T_LoadStmt 228
-#define T_AlterDatabaseSetStmt 232
-#define T_DiscardStmt 242
-#define T_PrepareStmt 249
-#define T_DeallocateStmt 251
-
-typedef struct
-{
-    int type;
-    int kind;
-    const char *name;
-} VariableSetStmt;
-
-typedef struct
-{
-    int type;
-    void *role;
-    char *database;
-    const VariableSetStmt *set;
-} AlterRoleSetStmt;
-
-typedef struct
-{
-    int type;
-    char *database;
-    const VariableSetStmt *set;
-} AlterDatabaseSetStmt;
-
-typedef void (*ProcessUtility_hook_type)(
-    PlannedStmt *statement, const char *query, bool read_only, int context, void *parameters, void *environment, void *destination,
-    void *completion);
-extern ProcessUtility_hook_type ProcessUtility_hook;
-extern void standard_ProcessUtility(
-    PlannedStmt *statement, const char *query, bool read_only, int context, void *parameters, void *environment, void *destination,
-    void *completion);
-
-/* namespace.h, buf_internals.h, miscadmin.h */
-extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
-extern int NLocBuffer;
-extern bool process_shared_preload_libraries_in_progress;
-
-/* proc.h, xact.h */
-typedef struct
-{
-    char head[72];
-    uint32_t transaction; /* its local number */
-} PGPROC;
-
-extern PGPROC *MyProc;
-extern bool IsTransactionBlock(void);
-
-/* sequence.c: what a session has taken from one. */
-typedef struct
-{
-    Oid relation;
-    Oid file;
-    uint32_t transaction; /* that used it last */
-    bool last_valid;
-    int64_t last;
-    int64_t cached;
-    int64_t increment;
-} SeqTableData;
-
-extern void ResetSequenceCaches(void);
-
-typedef struct
-{
-    int type;
-    int target;
-} DiscardStmt;
-
-#define DISCARD_ALL 0
-#define DISCARD_SEQUENCES 2
-
-/* transam.h, lsyscache.h */
-#define FirstNormalObjectId 16384
-extern char *get_func_name(Oid function);
-
-/* pg_proc.dat */
-#define F_NEXTVAL 1574
-#define F_CURRVAL 1575
-#define F_SETSEED 1599
-#define F_SET_CONFIG 2078
-#define F_LASTVAL 2559
+PG_MODULE_MAGIC;
 
 #define REPORT "spg99.session"
 #define WANTED "spg99.session_report"
@@ -405,7 +144,7 @@ find_table(const MemoryContextData *parent, const char *name)
         {
             HTAB *table = (HTAB *) (child->ident - sizeof(HTAB));
 
-            return table->tabname == child->ident && table->context == child ? table : NULL;
+            return table->tabname == child->ident && table->hcxt == child ? table : NULL;
         }
     }
     return NULL;
@@ -473,9 +212,9 @@ look_for_customs(void)
     hash_seq_init(&walk, parameters);
     while ((entry = hash_seq_search(&walk)) != NULL)
     {
-        if ((entry->record->flags & GUC_CUSTOM_PLACEHOLDER) != 0 && custom_index(entry->name) < 0)
+        if ((entry->gucvar->flags & GUC_CUSTOM_PLACEHOLDER) != 0 && custom_index(entry->gucname) < 0)
         {
-            char *name = customs < MAX_CUSTOM ? strdup(entry->name) : NULL;
+            char *name = customs < MAX_CUSTOM ? strdup(entry->gucname) : NULL;
 
             if (name != NULL)
                 custom[customs++] = name;
@@ -667,7 +406,7 @@ session_putmessage(char type, const char *bytes, size_t length)
 /* The session reads what it took from sequences in transactions before: the pooler leaves it this backend. */
 static bool keeps_sequences;
 /* In the transaction of this number nextval was called. */
-static uint32_t taking_transaction;
+static LocalTransactionId taking_transaction;
 
 /*
  * currval or lastval is about to run. Never may it tell what another client has taken, so nothing is left but what this transaction
@@ -677,7 +416,7 @@ static void
 on_sequence_read(void)
 {
     HTAB *table = find_table(TopMemoryContext, "Sequence values");
-    bool fresh = taking_transaction == MyProc->transaction;
+    bool fresh = taking_transaction == MyProc->vxid.lxid;
 
     if (keeps_sequences)
         return;
@@ -689,7 +428,7 @@ on_sequence_read(void)
         hash_seq_init(&walk, table);
         while ((sequence = hash_seq_search(&walk)) != NULL)
         {
-            if (sequence->transaction == MyProc->transaction)
+            if (sequence->lxid == MyProc->vxid.lxid)
                 fresh = true;
             else
             {
@@ -721,7 +460,7 @@ connects_elsewhere(Oid function)
 }
 
 static void
-session_object_access(int access, Oid class, Oid object, int part, void *argument)
+session_object_access(ObjectAccessType access, Oid class, Oid object, int part, void *argument)
 {
     if (next_object_access_hook)
         next_object_access_hook(access, class, object, part, argument);
@@ -733,7 +472,7 @@ session_object_access(int access, Oid class, Oid object, int part, void *argumen
         if (object >= FirstNormalObjectId && connects_elsewhere(object))
             now.hidden++;
         else if (object == F_NEXTVAL)
-            taking_transaction = MyProc->transaction;
+            taking_transaction = MyProc->vxid.lxid;
         else if (object == F_CURRVAL || object == F_LASTVAL)
             on_sequence_read();
         else if (object == F_SETSEED)
@@ -780,10 +519,10 @@ remember_defaults(const VariableSetStmt *set)
 }
 
 static void
-note_utility(const int *node)
+note_utility(const Node *node)
 {
-    touched |= *node != T_TransactionStmt;
-    switch (*node)
+    touched |= node->type != T_TransactionStmt;
+    switch (node->type)
     {
         case T_ListenStmt:
         case T_UnlistenStmt:
@@ -800,10 +539,10 @@ note_utility(const int *node)
             now.loads++;
             break;
         case T_AlterRoleSetStmt:
-            remember_defaults(((const AlterRoleSetStmt *) node)->set);
+            remember_defaults(((const AlterRoleSetStmt *) node)->setstmt);
             break;
         case T_AlterDatabaseSetStmt:
-            remember_defaults(((const AlterDatabaseSetStmt *) node)->set);
+            remember_defaults(((const AlterDatabaseSetStmt *) node)->setstmt);
             break;
         default:
             break;
@@ -812,18 +551,16 @@ note_utility(const int *node)
 
 static void
 session_utility(
-    PlannedStmt *statement, const char *query, bool read_only, int context, void *parameters_, void *environment, void *destination,
-    void *completion)
+    PlannedStmt *statement, const char *query, bool read_only, ProcessUtilityContext context, ParamListInfo parameters_,
+    QueryEnvironment *environment, DestReceiver *destination, QueryCompletion *completion)
 {
     if (mode == WATCHED)
-        note_utility(statement->utility);
+        note_utility(statement->utilityStmt);
     if (next_utility_hook)
         next_utility_hook(statement, query, read_only, context, parameters_, environment, destination, completion);
     else
         standard_ProcessUtility(statement, query, read_only, context, parameters_, environment, destination, completion);
 }
-
-EXPORT void _PG_init(void);
 
 void
 _PG_init(void)

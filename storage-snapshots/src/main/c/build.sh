@@ -4,6 +4,7 @@
 # nothing is evicted.
 set -u
 here=$(dirname "$0")
+postgres="$here/../../../../postgres-runtime/src/main/c"
 case "$(uname -s)-$(uname -m)" in
     Linux-x86_64) own=amd64 other=arm64v8 cross=aarch64-linux-gnu-gcc ;;
     Linux-aarch64) own=arm64v8 other=amd64 cross=x86_64-linux-gnu-gcc ;;
@@ -15,11 +16,11 @@ build() {
     source="$here/$1"
     target="$out/$2"
     shift 2
-    if [ "$target" -nt "$source" ]; then
+    if [ "$target" -nt "$source" ] && [ "$target" -nt "$postgres/spg99_postgres.h" ]; then
         return
     fi
     mkdir -p "$out"
-    if "$compiler" -std=c11 -O2 -Wall -Wextra -Werror "$@" -o "$target.new" "$source" -ldl; then
+    if "$compiler" -std=c11 -O2 -Wall -Wextra -Werror -I "$postgres" "$@" -o "$target.new" "$source" -ldl; then
         mv "$target.new" "$target"
     else
         rm -f "$target.new"

@@ -37,6 +37,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "spg99_postgres.h"
+
 /* glibc 2.34 gave dlsym a new version. With the first one this runs wherever PostgreSQL's programs do. */
 #if defined(__GLIBC__) && defined(__x86_64__)
 __asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
@@ -51,7 +53,8 @@ __asm__(".symver dlsym, dlsym@GLIBC_2.17");
 _Static_assert(sizeof(off_t) == 8 && sizeof(void *) == 8, "64-bit only");
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the map is little-endian");
 
-#define BLOCK 8192
+#define BLOCK BLCKSZ
+_Static_assert(XLOG_BLCKSZ == BLOCK, "write_segment takes a block of WAL for a block of a relation");
 
 /*** The presence map ***/
 
@@ -91,7 +94,7 @@ struct entry /* listed ones are sorted by the first three, as unsigned numbers *
  */
 #define PAGE_BYTES 4096
 #define PAGE_BLOCKS (PAGE_BYTES * 2)
-#define SEGMENT_BLOCKS 131072 /* RELSEG_SIZE: more has no relation file */
+#define SEGMENT_BLOCKS RELSEG_SIZE /* no relation file has more */
 #define PAGES_OF_FILE (SEGMENT_BLOCKS / PAGE_BLOCKS)
 
 _Static_assert(sizeof(struct header) == 72 && sizeof(struct entry) == 32, "as in PresenceMap");
@@ -167,11 +170,9 @@ static int agent = -1;
 static pid_t agent_owner; /* who opened it: a child must not use its parent's connection */
 static uint64_t hits;     /* not yet in the map */
 static bool made_directory;
-static const int *backend_type; /* MyBackendType, if this is PostgreSQL */
+static const BackendType *backend_type; /* MyBackendType, if this is PostgreSQL */
 
 #define HITS_BATCH 256
-#define B_INVALID 0 /* miscadmin.h of PostgreSQL 17; what the postmaster has */
-#define B_STARTUP 11
 
 /*** The C library's own functions ***/
 

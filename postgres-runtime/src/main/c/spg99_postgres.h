@@ -1,0 +1,648 @@
+/*
+ * Everything that SPG99's C libraries use of PostgreSQL 17 on 64-bit Linux, so that they build without PostgreSQL's
+ * headers. Layouts do not change within a major version, and the magic block makes any other version refuse a library.
+ *
+ * src/test/c/check-declarations.sh compares each declaration here with the real headers. It reads this file, and fails
+ * on a line that it does not understand, so these rules hold:
+ *
+ *  - Names and types are PostgreSQL's own, and a heading names the real header that has them.
+ *  - A constant or an enum value is a #define. The type of an enum is an ENUM_TYPE.
+ *  - A field whose name begins with "skipped" stands for fields that no library uses.
+ *  - A structure that ends with MORE_FIELDS is only the beginning of the real one. Never allocate it or take its size.
+ */
+#ifndef SPG99_POSTGRES_H
+#define SPG99_POSTGRES_H
+
+#include <setjmp.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+_Static_assert(sizeof(void *) == 8, "64-bit only");
+
+#define PGDLLEXPORT __attribute__((visibility("default")))
+#define ENUM_TYPE(name) typedef int name
+#define MORE_FIELDS
+
+/*** postgres.h ***/
+
+#define BLCKSZ 8192
+#define XLOG_BLCKSZ 8192
+#define RELSEG_SIZE 131072
+#define MAXPGPATH 1024
+
+typedef uint32_t Oid;
+typedef uint32_t LocalTransactionId;
+typedef uintptr_t Datum;
+
+typedef struct
+{
+    Datum value;
+    bool isnull;
+} NullableDatum;
+
+/*** fmgr.h ***/
+
+typedef struct
+{
+    int len;
+    int version;
+    int funcmaxargs;
+    int indexmaxkeys;
+    int namedatalen;
+    int float8byval;
+    char abi_extra[32];
+} Pg_magic_struct;
+
+typedef struct
+{
+    int api_version;
+} Pg_finfo_record;
+
+typedef struct FunctionCallInfoBaseData
+{
+    char skipped[32];
+    NullableDatum args[];
+} FunctionCallInfoBaseData;
+
+typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
+
+/* Each library that PostgreSQL loads as a module has this once. PostgreSQL compares the block byte by byte. */
+#define PG_MODULE_MAGIC                                                                                                \
+    PGDLLEXPORT const Pg_magic_struct *Pg_magic_func(void);                                                            \
+    const Pg_magic_struct *Pg_magic_func(void)                                                                         \
+    {                                                                                                                  \
+        static const Pg_magic_struct magic = {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"};         \
+        return &magic;                                                                                                 \
+    }                                                                                                                  \
+    extern int takes_the_semicolon
+
+/* Exports a function that SQL can call. */
+#define PG_FUNCTION_INFO_V1(name)                                                                                      \
+    PGDLLEXPORT const Pg_finfo_record *pg_finfo_##name(void);                                                          \
+    const Pg_finfo_record *pg_finfo_##name(void)                                                                       \
+    {                                                                                                                  \
+        static const Pg_finfo_record record = {1};                                                                     \
+        return &record;                                                                                                \
+    }                                                                                                                  \
+    PGDLLEXPORT Datum name(FunctionCallInfo call)
+
+extern PGDLLEXPORT void _PG_init(void);
+
+/*** utils/elog.h ***/
+
+#define LOG 15
+#define NOTICE 18
+#define WARNING 19
+#define ERROR 21
+#define FATAL 22
+
+#define ERRCODE_ACTIVE_SQL_TRANSACTION 16777538 /* 25001 */
+#define ERRCODE_INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
+#define ERRCODE_OBJECT_IN_USE 100663621         /* 55006 */
+#define ERRCODE_UNDEFINED_FILE 16908805         /* 58P01 */
+
+typedef struct
+{
+    int elevel;
+    bool output_to_server;
+    bool output_to_client;
+    bool hide_stmt;
+    bool hide_ctx;
+    const char *filename;
+    int lineno;
+    const char *funcname;
+    const char *domain;
+    const char *context_domain;
+    int sqlerrcode;
+    char *message;
+    MORE_FIELDS
+} ErrorData;
+
+typedef struct ErrorContextCallback ErrorContextCallback;
+typedef void (*emit_log_hook_type)(ErrorData *edata);
+
+extern emit_log_hook_type emit_log_hook;
+extern sigjmp_buf *PG_exception_stack;
+extern ErrorContextCallback *error_context_stack;
+extern bool errstart(int elevel, const char *domain);
+extern bool errstart_cold(int elevel, const char *domain);
+extern int errcode(int sqlerrcode);
+extern int errmsg_internal(const char *format, ...) __attribute__((format(printf, 1, 2)));
+extern int errhint(const char *format, ...) __attribute__((format(printf, 1, 2)));
+extern void errfinish(const char *filename, int lineno, const char *funcname);
+extern void pg_re_throw(void) __attribute__((noreturn));
+
+/*** miscadmin.h, port.h, utils/pidfile.h ***/
+
+ENUM_TYPE(BackendType);
+#define B_INVALID 0 /* the postmaster has this type */
+#define B_STARTUP 11
+
+#define SECURITY_LOCAL_USERID_CHANGE 1
+#define SECURITY_RESTRICTED_OPERATION 2
+
+#define LOCK_FILE_LINE_DATA_DIR 2
+#define LOCK_FILE_LINE_PORT 4
+
+extern BackendType MyBackendType;
+extern int PostmasterPid;
+extern Oid MyDatabaseId;
+extern bool MyDatabaseHasLoginEventTriggers;
+extern bool process_shared_preload_libraries_in_progress;
+extern char my_exec_path[];
+extern bool superuser(void);
+extern void GetUserIdAndSecContext(Oid *user, int *context);
+extern void SetUserIdAndSecContext(Oid user, int context);
+extern char *GetUserNameFromId(Oid role, bool missing_ok);
+extern void SetDataDir(const char *directory);
+extern void AddToDataDirLockFile(int line, const char *content);
+extern void get_share_path(const char *program, char *path);
+
+/*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
+
+ENUM_TYPE(NodeTag);
+#define T_CreateTableSpaceStmt 159
+#define T_CreateExtensionStmt 163
+#define T_CreateEventTrigStmt 179
+#define T_CreateRoleStmt 182
+#define T_AlterRoleStmt 183
+#define T_AlterRoleSetStmt 184
+#define T_DropRoleStmt 185
+#define T_RenameStmt 212
+#define T_ListenStmt 220
+#define T_UnlistenStmt 221
+#define T_TransactionStmt 222
+#define T_LoadStmt 228
+#define T_CreatedbStmt 229
+#define T_AlterDatabaseSetStmt 232
+#define T_DropdbStmt 233
+#define T_AlterSystemStmt 234
+#define T_DiscardStmt 242
+#define T_PrepareStmt 249
+#define T_DeallocateStmt 251
+#define T_CreateSubscriptionStmt 260
+
+typedef struct
+{
+    NodeTag type;
+} Node;
+
+typedef union
+{
+    void *ptr_value;
+} ListCell;
+
+typedef struct
+{
+    NodeTag type;
+    int length;
+    int max_length;
+    ListCell *elements;
+    MORE_FIELDS
+} List;
+
+typedef struct
+{
+    NodeTag type;
+    bool boolval;
+} Boolean;
+
+/*** nodes/parsenodes.h, nodes/plannodes.h ***/
+
+ENUM_TYPE(ObjectType);
+#define OBJECT_DATABASE 9
+#define OBJECT_ROLE 33
+
+ENUM_TYPE(DiscardMode);
+#define DISCARD_ALL 0
+#define DISCARD_SEQUENCES 2
+
+ENUM_TYPE(RoleStmtType);
+ENUM_TYPE(VariableSetKind);
+
+typedef struct RoleSpec RoleSpec;
+
+typedef struct
+{
+    NodeTag type;
+    char *defnamespace;
+    char *defname;
+    Node *arg;
+    MORE_FIELDS
+} DefElem;
+
+typedef struct
+{
+    NodeTag type;
+    char *extname;
+    MORE_FIELDS
+} CreateExtensionStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *trigname;
+    MORE_FIELDS
+} CreateEventTrigStmt;
+
+typedef struct
+{
+    NodeTag type;
+    RoleStmtType stmt_type;
+    char *role;
+    List *options;
+} CreateRoleStmt;
+
+typedef struct
+{
+    NodeTag type;
+    RoleSpec *role;
+    List *options;
+    MORE_FIELDS
+} AlterRoleStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *dbname;
+    MORE_FIELDS
+} DropdbStmt;
+
+typedef struct
+{
+    NodeTag type;
+    ObjectType renameType;
+    MORE_FIELDS
+} RenameStmt;
+
+typedef struct
+{
+    NodeTag type;
+    VariableSetKind kind;
+    char *name;
+    MORE_FIELDS
+} VariableSetStmt;
+
+typedef struct
+{
+    NodeTag type;
+    RoleSpec *role;
+    char *database;
+    VariableSetStmt *setstmt;
+} AlterRoleSetStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *dbname;
+    VariableSetStmt *setstmt;
+} AlterDatabaseSetStmt;
+
+typedef struct
+{
+    NodeTag type;
+    DiscardMode target;
+} DiscardStmt;
+
+typedef struct
+{
+    char skipped[120];
+    Node *utilityStmt;
+    MORE_FIELDS
+} PlannedStmt;
+
+/*** tcop/utility.h ***/
+
+ENUM_TYPE(ProcessUtilityContext);
+
+typedef struct ParamListInfoData *ParamListInfo;
+typedef struct QueryEnvironment QueryEnvironment;
+typedef struct _DestReceiver DestReceiver;
+typedef struct QueryCompletion QueryCompletion;
+typedef void (*ProcessUtility_hook_type)(PlannedStmt *planned, const char *query, bool read_only_tree,
+                                         ProcessUtilityContext context, ParamListInfo parameters,
+                                         QueryEnvironment *environment, DestReceiver *destination,
+                                         QueryCompletion *completion);
+
+extern ProcessUtility_hook_type ProcessUtility_hook;
+extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, bool read_only_tree,
+                                    ProcessUtilityContext context, ParamListInfo parameters,
+                                    QueryEnvironment *environment, DestReceiver *destination,
+                                    QueryCompletion *completion);
+
+/*** lib/ilist.h ***/
+
+typedef struct dlist_node dlist_node;
+
+struct dlist_node
+{
+    dlist_node *prev;
+    dlist_node *next;
+};
+
+/*** nodes/memnodes.h, utils/memutils.h, utils/palloc.h ***/
+
+typedef struct MemoryContextData *MemoryContext;
+
+typedef struct MemoryContextData
+{
+    char skipped[32];
+    MemoryContext firstchild;
+    MemoryContext prevchild;
+    MemoryContext nextchild;
+    const char *name;
+    const char *ident;
+    MORE_FIELDS
+} MemoryContextData;
+
+extern MemoryContext TopMemoryContext;
+extern void pfree(void *pointer);
+
+/*** utils/hsearch.h ***/
+
+ENUM_TYPE(HASHACTION);
+#define HASH_REMOVE 2
+
+typedef struct HTAB HTAB;
+typedef struct HASHELEMENT HASHELEMENT;
+
+typedef struct
+{
+    HTAB *hashp;
+    uint32_t curBucket;
+    HASHELEMENT *curEntry;
+} HASH_SEQ_STATUS;
+
+extern long hash_get_num_entries(HTAB *table);
+extern void hash_seq_init(HASH_SEQ_STATUS *status, HTAB *table);
+extern void *hash_seq_search(HASH_SEQ_STATUS *status);
+extern void *hash_search(HTAB *table, const void *key, HASHACTION action, bool *found);
+
+/*** utils/guc.h, utils/guc_tables.h ***/
+
+ENUM_TYPE(GucContext);
+#define PGC_POSTMASTER 1
+#define PGC_USERSET 6
+
+ENUM_TYPE(GucSource);
+#define PGC_S_DEFAULT 0
+#define PGC_S_GLOBAL 5
+#define PGC_S_DATABASE_USER 8
+#define PGC_S_OVERRIDE 10
+#define PGC_S_SESSION 13
+
+#define PGC_ENUM 4
+
+#define GUC_CUSTOM_PLACEHOLDER 0x0200
+#define GUC_SUPERUSER_ONLY 0x0400
+
+typedef struct guc_stack GucStack;
+
+struct config_generic
+{
+    const char *name;
+    char skipped_1[24];
+    int flags;
+    unsigned int vartype; /* enum config_type */
+    int status;
+    GucSource source;
+    GucSource reset_source;
+    char skipped_2[20];
+    GucStack *stack;
+    void *extra;
+    dlist_node nondef_link;
+    char skipped_3[40];
+};
+
+struct config_enum_entry
+{
+    const char *name;
+    int val;
+    bool hidden;
+};
+
+struct config_enum
+{
+    struct config_generic gen;
+    int *variable;
+    int boot_val;
+    const struct config_enum_entry *options;
+    MORE_FIELDS
+};
+
+struct config_string
+{
+    struct config_generic gen;
+    char **variable;
+    char skipped[32];
+    char *reset_val;
+    MORE_FIELDS
+};
+
+extern struct config_generic *find_option(const char *name, bool create_placeholders, bool skip_errors, int elevel);
+extern struct config_generic **get_guc_variables(int *count);
+extern char *ShowGUCOption(struct config_generic *record, bool use_units);
+extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
+extern const char *GetConfigOptionResetString(const char *name);
+extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
+extern void guc_free(void *pointer);
+
+/*** access/xact.h ***/
+
+/* The libraries rely on the order: the events that end a transaction come before those that announce an end. */
+ENUM_TYPE(XactEvent);
+#define XACT_EVENT_COMMIT 0
+#define XACT_EVENT_PARALLEL_COMMIT 1
+#define XACT_EVENT_ABORT 2
+#define XACT_EVENT_PARALLEL_ABORT 3
+#define XACT_EVENT_PREPARE 4
+#define XACT_EVENT_PRE_PREPARE 7
+
+#define SYNCHRONOUS_COMMIT_OFF 0
+#define SYNCHRONOUS_COMMIT_LOCAL_FLUSH 1
+#define SYNCHRONOUS_COMMIT_REMOTE_WRITE 2
+#define SYNCHRONOUS_COMMIT_REMOTE_FLUSH 3 /* "on" */
+#define SYNCHRONOUS_COMMIT_REMOTE_APPLY 4
+
+typedef void (*XactCallback)(XactEvent event, void *argument);
+
+extern int synchronous_commit;
+extern void RegisterXactCallback(XactCallback callback, void *argument);
+extern int GetCurrentTransactionNestLevel(void);
+extern bool IsTransactionBlock(void);
+extern void CommandCounterIncrement(void);
+
+/*** access/xlog.h, catalog/pg_control.h ***/
+
+typedef uint64_t XLogRecPtr;
+
+typedef struct
+{
+    uint64_t system_identifier;
+    char skipped[288];
+} ControlFileData;
+
+/* The end of the last record that this backend wrote. While the backend waits for the quorum, that is its commit. */
+extern XLogRecPtr XactLastRecEnd;
+
+/*** replication/syncrep.h, replication/walsender_private.h ***/
+
+#define SYNC_REP_WAIT_FLUSH 1
+
+typedef struct
+{
+    char skipped[48];
+    XLogRecPtr lsn[3];
+    MORE_FIELDS
+} WalSndCtlData;
+
+extern WalSndCtlData *WalSndCtl;
+
+/*** libpq/auth.h, libpq/libpq-be.h, libpq/libpq.h ***/
+
+typedef struct
+{
+    int sock;
+    char skipped[324];
+    char *user_name;
+    MORE_FIELDS
+} Port;
+
+typedef struct
+{
+    void (*comm_reset)(void);
+    int (*flush)(void);
+    int (*flush_if_writable)(void);
+    bool (*is_send_pending)(void);
+    int (*putmessage)(char type, const char *bytes, size_t length);
+    void (*putmessage_noblock)(char type, const char *bytes, size_t length);
+} PQcommMethods;
+
+typedef void (*ClientAuthentication_hook_type)(Port *port, int status);
+
+extern ClientAuthentication_hook_type ClientAuthentication_hook;
+extern Port *MyProcPort;
+extern const PQcommMethods *PqCommMethods;
+
+/*** storage/proc.h, storage/procarray.h, storage/latch.h, postmaster/autovacuum.h ***/
+
+typedef struct
+{
+    char skipped[68];
+    struct
+    {
+        int procNumber;
+        LocalTransactionId lxid;
+    } vxid;
+    MORE_FIELDS
+} PGPROC;
+
+typedef struct Latch Latch;
+
+extern PGPROC *MyProc;
+extern Latch *MyLatch;
+extern bool autovacuum_start_daemon; /* the setting "autovacuum" */
+extern void SetLatch(Latch *latch);
+extern void TerminateOtherDBBackends(Oid database);
+extern bool CountOtherDBBackends(Oid database, int *backends, int *prepared);
+
+/*** storage/ipc.h, storage/shmem.h, storage/lmgr.h, storage/bufmgr.h ***/
+
+#define AccessExclusiveLock 8
+
+typedef int LOCKMODE;
+typedef void (*shmem_startup_hook_type)(void);
+
+extern shmem_startup_hook_type shmem_startup_hook;
+extern int NLocBuffer;
+extern void *ShmemInitStruct(const char *name, size_t size, bool *found);
+extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mode);
+
+/*** access/transam.h, catalog/pg_authid.h, catalog/pg_database.h, catalog/pg_event_trigger.h, utils/fmgroids.h ***/
+
+#define FirstNormalObjectId 16384
+#define BOOTSTRAP_SUPERUSERID 10
+#define DatabaseRelationId 1262
+#define Anum_pg_database_datdba 3
+#define EventTriggerRelationId 3466
+
+#define F_NEXTVAL 1574
+#define F_CURRVAL 1575
+#define F_SETSEED 1599
+#define F_SET_CONFIG 2078
+#define F_LASTVAL 2559
+
+/*** catalog/objectaccess.h, catalog/dependency.h, catalog/namespace.h ***/
+
+ENUM_TYPE(ObjectAccessType);
+#define OAT_POST_CREATE 0
+#define OAT_DROP 1
+#define OAT_FUNCTION_EXECUTE 4
+
+typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument);
+
+extern object_access_hook_type object_access_hook;
+extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
+extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
+
+/*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
+
+#define DATABASEOID 21
+
+typedef struct HeapTupleData *HeapTuple;
+
+extern bool database_ctype_is_c;
+extern HeapTuple SearchSysCache1(int cache, Datum key);
+extern Datum SysCacheGetAttrNotNull(int cache, HeapTuple tuple, int16_t attribute);
+extern void ReleaseSysCache(HeapTuple tuple);
+extern void InvalidateSystemCaches(void);
+extern char *get_func_name(Oid function);
+extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
+extern bool has_privs_of_role(Oid member, Oid role);
+extern char *pg_perm_setlocale(int category, const char *locale);
+
+/*** commands/dbcommands.h, commands/event_trigger.h, commands/sequence.h, executor/spi.h ***/
+
+extern bool event_triggers;
+extern Oid get_database_oid(const char *name, bool missing_ok);
+extern Oid get_event_trigger_oid(const char *name, bool missing_ok);
+extern void ResetSequenceCaches(void);
+extern int SPI_connect(void);
+extern int SPI_execute(const char *command, bool read_only, long limit);
+extern int SPI_finish(void);
+
+/*
+ * PostgreSQL defines the last three structures in its .c files, so no header can confirm them. The check knows them by
+ * name and leaves them out. Only spg99_session.c uses them.
+ */
+
+/* dynahash.c. The library verifies the size, hcxt and tabname whenever it finds a table. */
+struct HTAB
+{
+    char skipped_1[48];
+    MemoryContext hcxt;
+    char *tabname;
+    char skipped_2[32];
+};
+
+/* guc.c: an entry of the hash table of all parameters. */
+typedef struct
+{
+    const char *gucname;
+    struct config_generic *gucvar;
+} GUCHashEntry;
+
+/* sequence.c: what a session has taken from one sequence. */
+typedef struct
+{
+    Oid relid;
+    Oid filenumber;
+    LocalTransactionId lxid; /* the transaction that used it last */
+    bool last_valid;
+    int64_t last;
+    int64_t cached;
+    int64_t increment;
+} SeqTableData;
+
+#endif

@@ -1,0 +1,27 @@
+/* The fixed part of the program that facts.awk writes. It follows either spg99_postgres.h or PostgreSQL's headers. */
+#include <stdio.h>
+
+/* PostgreSQL's headers redirect printf to a function of the server. */
+#undef printf
+
+#define FACT(label, value) printf("%s\t%lld\n", label, (long long) (value))
+#define SAME_TYPE(type, subject) __builtin_types_compatible_p(type, __typeof__(subject))
+
+PG_MODULE_MAGIC;
+PG_FUNCTION_INFO_V1(example);
+
+static void
+print_module_facts(void)
+{
+    const Pg_magic_struct *magic = Pg_magic_func();
+
+    FACT("len of the magic block", magic->len);
+    FACT("version of the magic block", magic->version);
+    FACT("funcmaxargs of the magic block", magic->funcmaxargs);
+    FACT("indexmaxkeys of the magic block", magic->indexmaxkeys);
+    FACT("namedatalen of the magic block", magic->namedatalen);
+    FACT("float8byval of the magic block", magic->float8byval);
+    printf("abi_extra of the magic block\t%s\n", magic->abi_extra);
+    FACT("api_version of an SQL function", pg_finfo_example()->api_version);
+    FACT("an SQL function has the declared type", SAME_TYPE(Datum(FunctionCallInfo), example));
+}

@@ -155,9 +155,9 @@ final class BlockFetcher {
      */
     void need(Piece piece, Consumer<Boolean> reply) {
         Need need = new Need(List.of(piece));
-        need.answer.thenAccept(there -> {
-            statistics.countWait(System.nanoTime() - need.startNanos, there);
-            reply.accept(there);
+        need.answer.thenAccept(available -> {
+            statistics.countWait(System.nanoTime() - need.startNanos, available);
+            reply.accept(available);
         });
         for (int block = piece.first(); block < piece.end(); block++) {
             if (map.state(piece.file(), block) <= PresenceMap.FILLING) {
@@ -229,8 +229,8 @@ final class BlockFetcher {
             lane.complete(null);
             return;
         }
-        need.answer.whenComplete((there, e) -> {
-            if (e != null || !there) {
+        need.answer.whenComplete((available, e) -> {
+            if (e != null || !available) {
                 needs.clear();
                 lane.completeExceptionally(
                         new IOException("blocks cannot be had: " + describe(need.pieces), need.failure));

@@ -326,7 +326,8 @@ final class Evictor {
         } catch (HolePunch.NoHolesException e) {
             withoutHoles = true;
             LOG.warn(
-                    "what is read stays on the disk until the generation ends, whatever the cache's limit: pgdata={} {}",
+                    "what is read stays on the disk until the generation ends, whatever the cache's limit: "
+                            + "pgdata={} {}",
                     pgdata,
                     e.getMessage());
             return false;

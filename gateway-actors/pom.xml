@@ -124,7 +124,8 @@
             <configuration>
               <executable>sh</executable>
               <arguments>
-                <argument>${project.basedir}/src/main/c/build.sh</argument>
+                <argument>${maven.multiModuleProjectDirectory}/postgres-runtime/src/main/c/build.sh</argument>
+                <argument>${project.basedir}/src/main/c</argument>
                 <argument>${project.build.outputDirectory}/native</argument>
               </arguments>
             </configuration>

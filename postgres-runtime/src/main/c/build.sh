@@ -1,0 +1,89 @@
+#!/bin/sh
+# Builds each C file of a module: sh build.sh <source directory> <output directory>
+#
+# It builds for this machine, and for the other architecture if there is a cross compiler. Without a C compiler it says
+# what is lost and succeeds, because SPG99 runs without the libraries. A compile error fails the build.
+set -eu
+if [ $# -ne 2 ]; then
+    echo "usage: sh build.sh <source directory> <output directory>" >&2
+    exit 2
+fi
+here=$(dirname "$0")
+sources=$1
+output=$2
+
+# describe <name>: sets the options of one file, and what is lost without it.
+describe() {
+    options="-std=c11 -fPIC -shared -fvisibility=hidden"
+    libraries=
+    case $1 in
+        spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
+        spg99_owner) loss="owners of databases have no event triggers, and their roles no logins" ;;
+        spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
+        spg99_session)
+            options="-std=gnu11 -fPIC -shared -fvisibility=hidden"
+            loss="sessions are asked after each transaction"
+            ;;
+        spg99_readthrough)
+            libraries=-ldl
+            loss="everything is fetched before PostgreSQL starts"
+            ;;
+        spg99_punch)
+            options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
+            libraries=-ldl
+            loss="nothing is evicted from a compute's disk"
+            ;;
+        *)
+            echo "build.sh has no options for $sources/$1.c" >&2
+            exit 1
+            ;;
+    esac
+}
+
+# find_compiler <command>...: prints the first that is installed together with the headers of its C library.
+find_compiler() {
+    for candidate in "$@"; do
+        if echo '#include <stdio.h>' | "$candidate" -E - >/dev/null 2>&1; then
+            echo "$candidate"
+            return
+        fi
+    done
+}
+
+# build_all <directory> <compiler, or nothing> <why there is no compiler>
+build_all() {
+    for source in "$sources"/*.c; do
+        name=$(basename "$source" .c)
+        target=$1/$name.so
+        describe "$name"
+        if [ "$target" -nt "$source" ] && [ "$target" -nt "$here/spg99_postgres.h" ] && [ "$target" -nt "$0" ]; then
+            continue
+        fi
+        if [ -z "$2" ]; then
+            echo "$name: not built, $3; $loss"
+            continue
+        fi
+        mkdir -p "$1"
+        # The file gets its name only when it is complete, so that an interrupted build is repeated.
+        if ! "$2" -O2 -Wall -Wextra -Werror $options -I "$here" -o "$target.new" "$source" $libraries; then
+            rm -f "$target.new"
+            echo "$name: $2 failed on $source" >&2
+            exit 1
+        fi
+        mv "$target.new" "$target"
+    done
+}
+
+platform=$(uname -s)-$(uname -m)
+case $platform in
+    Linux-x86_64) own=amd64 other=arm64v8 cross=aarch64-linux-gnu-gcc ;;
+    Linux-aarch64) own=arm64v8 other=amd64 cross=x86_64-linux-gnu-gcc ;;
+    *)
+        build_all "$output" "" "unsupported platform $platform"
+        exit 0
+        ;;
+esac
+
+build_all "$output/$own" "$(find_compiler ${CC:+"$CC"} cc gcc clang)" "no C compiler found"
+cross=$(find_compiler "$cross")
+[ -z "$cross" ] || build_all "$output/$other" "$cross" ""

@@ -56,6 +56,7 @@ build_all() {
         name=$(basename "$source" .c)
         target=$1/$name.so
         describe "$name"
+        # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
         if [ "$target" -nt "$source" ] && [ "$target" -nt "$here/spg99_postgres.h" ] && [ "$target" -nt "$0" ]; then
             continue
         fi
@@ -65,6 +66,7 @@ build_all() {
         fi
         mkdir -p "$1"
         # The file gets its name only when it is complete, so that an interrupted build is repeated.
+        # shellcheck disable=SC2086 # options are words
         if ! "$2" -O2 -Wall -Wextra -Werror $options -I "$here" -o "$target.new" "$source" $libraries; then
             rm -f "$target.new"
             echo "$name: $2 failed on $source" >&2

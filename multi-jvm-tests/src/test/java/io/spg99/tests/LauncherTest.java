@@ -179,15 +179,33 @@ class LauncherTest {
         jdk("usr/lib/jvm/java-25", 25);
         assertRunBy(25, run("dev"));
         Path dist = machine.resolve("clone/distribution/target/dist");
-        program(launcher, Files.readString(launcher).replace("-Xmx1g", "-Xmx2g"));
-        // The clock of files may not have ticked since.
-        Instant built = Files.getLastModifiedTime(dist.resolve("built")).toInstant();
-        Files.setLastModifiedTime(launcher, FileTime.from(built.plusMillis(1)));
+        changeLauncherAfter(dist.resolve("built"), "-Xmx1g", "-Xmx2g");
 
         assertRunBy(25, run("dev"));
 
         assertTrue(Files.readAllLines(dist.resolve("jvm.options")).contains("-Xmx2g"));
         assertEquals(1, Files.readAllLines(log("mvn")).size());
+    }
+
+    @Test
+    void givenABuiltClient_whenOnlyTheLauncherIsNew_thenItsOptionsAreUsedWithoutABuild() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+        maven("mkdir -p client/target/dist/lib && : >client/target/dist/lib/client-1.jar");
+        assertRunBy(25, run("db", "list"));
+        Path dist = machine.resolve("clone/client/target/dist");
+        changeLauncherAfter(dist.resolve("built"), "-Xmx512m", "-Xmx600m");
+
+        assertRunBy(25, run("db", "list"));
+
+        assertTrue(Files.readAllLines(dist.resolve("jvm.options")).contains("-Xmx600m"));
+        assertEquals(1, Files.readAllLines(log("mvn")).size());
+    }
+
+    private void changeLauncherAfter(Path built, String text, String replacement) throws IOException {
+        program(launcher, Files.readString(launcher).replace(text, replacement));
+        // The clock of files may not have ticked since.
+        Instant time = Files.getLastModifiedTime(built).toInstant();
+        Files.setLastModifiedTime(launcher, FileTime.from(time.plusMillis(1)));
     }
 
     @Test

@@ -249,24 +249,24 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final ActorRef<ClusterSharding.ShardCommand> shard;
     private final DatabaseServices services;
     private final DatabaseTimings timings;
-    private final Memory memory;
+    private final JournalChoice journal;
     private final ActorRef<GenerationEvent> generationEvents;
     private final ActorRef<PoolsEvent> poolsEvents;
     private final ActorRef<QuorumEvent> quorumEvents;
     private final ActorRef<PageserverReply> pageserverReplies;
     private final ActorRef<FreezeEvent> freezeEvents;
     private final DatabaseMeter meter;
-    private final News news;
+    private final StateChangePublisher stateChanges;
     private Creation creation;
     private Boot boot;
     private Handoff handoff;
     private Removal removal;
-    private StatementWatch statements;
+    private StatementMonitor statements;
     private Life life;
 
     public static Behavior<Command> create(
             String databaseId, ActorRef<ClusterSharding.ShardCommand> shard, DatabaseServices services) {
-        return create(databaseId, new Memory.Journal(databaseId), shard, services);
+        return create(databaseId, new JournalChoice.Durable(databaseId), shard, services);
     }
 
     /**
@@ -284,31 +284,34 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             DatabaseServices services) {
         DatabaseState known =
                 Existing.known(spec, base, generation, services.clock().instant());
-        return create(spec.databaseId(), new Memory.ThisLife(UUID.randomUUID(), known), shard, services);
+        return create(spec.databaseId(), new JournalChoice.InMemory(UUID.randomUUID(), known), shard, services);
     }
 
     private static Behavior<Command> create(
-            String id, Memory memory, ActorRef<ClusterSharding.ShardCommand> shard, DatabaseServices services) {
+            String id, JournalChoice journal, ActorRef<ClusterSharding.ShardCommand> shard, DatabaseServices services) {
         return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new Database(context, timers, id, memory, shard, services)));
+                context -> Behaviors.withTimers(timers -> new Database(context, timers, id, journal, shard, services)));
     }
 
     private Database(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
             String id,
-            Memory memory,
+            JournalChoice journal,
             ActorRef<ClusterSharding.ShardCommand> shard,
             DatabaseServices services) {
-        super(memory.key(), SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2));
+        super(
+                journal.key(),
+                SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2));
         context.setLoggerName(Database.class);
         this.context = context;
         this.timers = timers;
         this.id = id;
-        this.memory = memory;
+        this.journal = journal;
         this.shard = shard;
         this.services = services;
-        this.timings = memory instanceof Memory.ThisLife ? services.timings().inHurry() : services.timings();
+        this.timings =
+                journal instanceof JournalChoice.InMemory ? services.timings().inHurry() : services.timings();
         this.meter = new DatabaseMeter(id, services.meter());
         this.generationEvents = context.messageAdapter(GenerationEvent.class, FromGeneration::new);
         this.poolsEvents = context.messageAdapter(PoolsEvent.class, Database::fromPools);
@@ -316,7 +319,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
         this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
 
-        this.news = new News(
+        this.stateChanges = new StateChangePublisher(
                 id,
                 services.catalog(),
                 services.clock(),
@@ -330,7 +333,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boot = new Boot(new BootWorld(), timings, services.clock());
         handoff = new Handoff(new HandoffWorld(), services.handoffTimings(), services.handoffs());
         removal = new Removal(new OwnErrands(), services);
-        statements = new StatementWatch(id, services.catalog());
+        statements = new StatementMonitor(id, services.catalog());
     }
 
     private static Command fromPools(PoolsEvent event) {
@@ -344,17 +347,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     @Override
     public DatabaseState emptyState() {
-        return memory.initial();
+        return journal.initial();
     }
 
     @Override
     public String journalPluginId() {
-        return memory instanceof Memory.ThisLife ? "pekko.persistence.journal.inmem" : super.journalPluginId();
+        return journal instanceof JournalChoice.InMemory ? "pekko.persistence.journal.inmem" : super.journalPluginId();
     }
 
     @Override
     public String snapshotPluginId() {
-        return memory instanceof Memory.ThisLife ? "pekko.persistence.no-snapshot-store" : super.snapshotPluginId();
+        return journal instanceof JournalChoice.InMemory
+                ? "pekko.persistence.no-snapshot-store"
+                : super.snapshotPluginId();
     }
 
     @Override
@@ -364,7 +369,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     @Override
     public RetentionCriteria retentionCriteria() {
-        return memory instanceof Memory.ThisLife
+        return journal instanceof JournalChoice.InMemory
                 ? RetentionCriteria.disabled()
                 : RetentionCriteria.snapshotEvery(timings.snapshotEvery(), 2);
     }
@@ -1845,14 +1850,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private DatabaseView view(Existing database) {
-        Heard heard = new Heard(
+        LiveStatus live = new LiveStatus(
                 life.measures,
                 life.lastUsed,
                 life.connections,
                 life.wakeLater,
                 life.waiting.or(() -> life.delay),
                 life.decision);
-        return heard.view(database, services.workerId(), services.enforced());
+        return live.view(database, services.workerId(), services.enforced());
     }
 
     // ---- projection ---------------------------------------------------------------------------------------------
@@ -1953,7 +1958,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(
             DatabaseState before, String reason, DatabaseEvent... events) {
         return Effect().persist(List.of(events)).thenRun((DatabaseState after) -> {
-            news.note(before, after, List.of(events), reason);
+            stateChanges.note(before, after, List.of(events), reason);
             if (isWakeOfClient(before, after)) {
                 startTimer(Timer.TELL_WAKE, WAKE_UNTOLD);
             } else {
@@ -1970,7 +1975,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void tellCatalog(DatabaseState state) {
         timers.cancel(Timer.TELL_WAKE);
-        news.announce();
+        stateChanges.announce();
         project(state);
     }
 

@@ -52,7 +52,7 @@ public final class ShardedDatabases implements Databases, DatabaseLeases {
         databases.sharding.init(
                 Entity.of(Database.KEY, entity -> Database.create(entity.getEntityId(), entity.getShard(), services))
                         .withRole(ROLE)
-                        .withAllocationStrategy(new CalmAllocation(() -> awakeShards(system)))
+                        .withAllocationStrategy(new IdleShardAllocation(() -> awakeShards(system)))
                         .withStopMessage(Database.Leave.INSTANCE));
         return databases;
     }

@@ -15,10 +15,11 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Where shards of databases are. A new one goes to the node with the fewest. When nodes have become more, shards move to them, a few at a time, but none in which a
- * database is awake: its writer would have to stop.
+ * Allocates the shards of databases to nodes, and rebalances only idle shards. A new shard goes to the node with the
+ * fewest. After nodes are added, shards move to them a few at a time. A shard with a running database never moves,
+ * because its writer would have to stop.
  */
-final class CalmAllocation extends AbstractShardAllocationStrategy {
+final class IdleShardAllocation extends AbstractShardAllocationStrategy {
 
     /** At a time, and as many as one node may have more than another. */
     private static final int FEW = 10;
@@ -26,7 +27,7 @@ final class CalmAllocation extends AbstractShardAllocationStrategy {
     private final Supplier<CompletionStage<Set<String>>> awake;
 
     /** @param awake the shards with databases that are awake; fails if that is not known */
-    CalmAllocation(Supplier<CompletionStage<Set<String>>> awake) {
+    IdleShardAllocation(Supplier<CompletionStage<Set<String>>> awake) {
         this.awake = awake;
     }
 

@@ -19,7 +19,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
-class CalmAllocationTest {
+class IdleShardAllocationTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
 
@@ -44,8 +44,8 @@ class CalmAllocationTest {
         return FutureConverters.asJava(answer).toCompletableFuture().join();
     }
 
-    private static CalmAllocation awake(Set<String> shards) {
-        return new CalmAllocation(() -> CompletableFuture.completedFuture(shards));
+    private static IdleShardAllocation awake(Set<String> shards) {
+        return new IdleShardAllocation(() -> CompletableFuture.completedFuture(shards));
     }
 
     @Test
@@ -60,8 +60,8 @@ class CalmAllocationTest {
         Set<String> all = IntStream.range(0, 60).mapToObj(String::valueOf).collect(Collectors.toSet());
         Map<ActorRef, IndexedSeq<String>> regions = Map.of(old, shards(0, 60), fresh, shards(0, 0));
         assertTrue(get(awake(all).rebalance(regions, Set.of())).isEmpty());
-        CalmAllocation blind =
-                new CalmAllocation(() -> CompletableFuture.failedFuture(new IllegalStateException("nobody answers")));
+        IdleShardAllocation blind = new IdleShardAllocation(
+                () -> CompletableFuture.failedFuture(new IllegalStateException("nobody answers")));
         assertTrue(get(blind.rebalance(regions, Set.of())).isEmpty());
     }
 

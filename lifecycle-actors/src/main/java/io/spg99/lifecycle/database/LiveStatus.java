@@ -11,15 +11,16 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What a Database actor has heard in this life, and its journal does not say: with both, a database is what its users see.
+ * The facts about a database that its actor knows but does not persist. Together with the persisted state they make the
+ * view that users see.
  *
- * @param lastUsed    when somebody last wanted the writer
- * @param connections of clients
+ * @param lastUsed    when a client last wanted the writer
+ * @param connections the number of client connections
  * @param wanted      a writer starts as soon as one can
- * @param trouble     why something takes long now
- * @param decision    why the autoscaler did what it did last
+ * @param trouble     why the current operation is delayed
+ * @param decision    the autoscaler's explanation of its last decision
  */
-record Heard(
+record LiveStatus(
         Measures measures,
         Optional<Instant> lastUsed,
         int connections,

@@ -14,11 +14,14 @@ import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells each state that a database goes through: to the log, and to those who follow the events, to these in order and best effort. */
-final class News {
+/**
+ * Publishes each state change of a database to the log and to the catalog's event feed. The feed receives the changes
+ * in order, but a failed write is not repeated.
+ */
+final class StateChangePublisher {
 
-    /** For what happens on other threads. */
-    private static final Logger LOG = LoggerFactory.getLogger(News.class);
+    /** For callbacks on other threads, which may not use the actor's logger. */
+    private static final Logger LOG = LoggerFactory.getLogger(StateChangePublisher.class);
 
     private final String id;
     private final DatabaseCatalog catalog;
@@ -31,7 +34,7 @@ final class News {
     /** The last event that was announced; the next one waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
 
-    News(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
+    StateChangePublisher(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
         this.id = id;
         this.catalog = catalog;
         this.clock = clock;

@@ -10,11 +10,11 @@ import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Part of the Database actor: writes what statements took to the catalog, and answers those who look at what its sessions do. */
-final class StatementWatch {
+/** Writes a database's statement statistics to the catalog, and answers requests for its running statements. */
+final class StatementMonitor {
 
     /** For what happens on other threads. */
-    private static final Logger LOG = LoggerFactory.getLogger(StatementWatch.class);
+    private static final Logger LOG = LoggerFactory.getLogger(StatementMonitor.class);
 
     /** Who looks at statements at the same time; further ones take the place of those that wait longest. */
     private static final int MAX_LOOKERS = 100;
@@ -28,7 +28,7 @@ final class StatementWatch {
     /** Done when the catalog has, or has refused, all that is known of executed statements. */
     private CompletionStage<Done> saved = CompletableFuture.completedStage(Done.getInstance());
 
-    StatementWatch(String id, DatabaseCatalog catalog) {
+    StatementMonitor(String id, DatabaseCatalog catalog) {
         this.id = id;
         this.catalog = catalog;
     }

@@ -58,7 +58,7 @@ final class DatabaseRoutes {
     private final Databases databases;
     private final ApiServices services;
     private final ApiSettings settings;
-    private final Turns turns = new Turns();
+    private final KeyedSerializer changes = new KeyedSerializer();
 
     DatabaseRoutes(ApiServices services, ApiSettings settings) {
         this.services = services;
@@ -211,7 +211,7 @@ final class DatabaseRoutes {
 
     /** One after the other: each change is made to what the last one left. */
     private CompletionStage<HttpResponse> change(ApiRequest request, Found found) {
-        return turns.take(
+        return changes.submit(
                 found.id(),
                 () -> databases.describe(found.id()).thenCompose(reply -> {
                     if (!(reply instanceof DatabaseReply.Described described)) {
@@ -238,7 +238,7 @@ final class DatabaseRoutes {
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {
         String name = request.name("database");
         return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> turns.take(
+                .thenCompose(tenant -> changes.submit(
                         tenant.id() + "/" + name,
                         () -> catalog.databases()
                                 .find(tenant.id(), name)

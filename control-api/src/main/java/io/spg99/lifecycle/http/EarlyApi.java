@@ -41,7 +41,7 @@ public record EarlyApi(
                         new NodeRoutes(tokens, admission, secrets, settings, nodes).routes())
                 .flatMap(List::stream)
                 .toList();
-        return ApiPort.open(system, settings, new HttpApi(system, settings, routes, new WaitingDesk()));
+        return ApiPort.open(system, settings, new HttpApi(system, settings, routes, new EarlyRequestServices()));
     }
 
     @Override
@@ -49,14 +49,14 @@ public record EarlyApi(
         return "EarlyApi[]";
     }
 
-    private final class WaitingDesk implements Desk {
+    private final class EarlyRequestServices implements RequestServices {
 
         @Override
         public CompletionStage<Optional<ApiKey>> caller(Route route, HttpRequest request) {
             if (route.access() == Route.Access.OPEN) {
                 return CompletableFuture.completedStage(Optional.empty());
             }
-            if (!MessageDigest.isEqual(bytes(Desk.bearer(request)), bytes(apiKey))) {
+            if (!MessageDigest.isEqual(bytes(RequestServices.bearer(request)), bytes(apiKey))) {
                 throw notYet();
             }
             return CompletableFuture.completedStage(Optional.of(new ApiKey(

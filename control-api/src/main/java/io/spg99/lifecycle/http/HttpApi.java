@@ -55,13 +55,13 @@ public final class HttpApi {
     private final ApiSettings settings;
     private final Materializer materializer;
     private final List<Route> routes;
-    private final Desk desk;
+    private final RequestServices requestServices;
 
-    HttpApi(ActorSystem<?> system, ApiSettings settings, List<Route> routes, Desk desk) {
+    HttpApi(ActorSystem<?> system, ApiSettings settings, List<Route> routes, RequestServices requestServices) {
         this.settings = settings;
         this.materializer = SystemMaterializer.get(system).materializer();
         this.routes = routes;
-        this.desk = desk;
+        this.requestServices = requestServices;
     }
 
     /** Those that {@code openapi.json} describes. */
@@ -107,7 +107,7 @@ public final class HttpApi {
                         routes(services, settings, sql), sql.doors(), new ConsoleRoutes(services).routes())
                 .flatMap(List::stream)
                 .toList();
-        return new HttpApi(system, settings, routes, new CatalogDesk(services.catalog()));
+        return new HttpApi(system, settings, routes, new CatalogRequestServices(services.catalog()));
     }
 
     /**
@@ -139,14 +139,15 @@ public final class HttpApi {
                     .filter(route -> route.match(path).isPresent())
                     .toList();
             if (here.isEmpty()) {
-                throw desk.nothingHere();
+                throw requestServices.nothingHere();
             }
             Route route = here.stream()
                     .filter(r -> r.method().equals(request.method()))
                     .findFirst()
                     .orElseThrow(() -> ApiError.methodNotAllowed(
                             here.stream().map(r -> r.method().value()).collect(Collectors.joining(", "))));
-            CompletionStage<ApiRequest> checked = desk.caller(route, request)
+            CompletionStage<ApiRequest> checked = requestServices
+                    .caller(route, request)
                     .thenApply(caller -> new ApiRequest(
                             request, caller, route.match(path).orElseThrow(), query(route, request), JsonBody.EMPTY))
                     .whenComplete((read, failure) -> {
@@ -156,8 +157,8 @@ public final class HttpApi {
                     });
             return route.isRaw()
                     ? checked.thenCompose(route.handler()::handle)
-                    : checked.thenCompose(read ->
-                                    body(route, request).thenCompose(body -> desk.perform(route, read.with(body))))
+                    : checked.thenCompose(read -> body(route, request)
+                                    .thenCompose(body -> requestServices.perform(route, read.with(body))))
                             .toCompletableFuture()
                             .orTimeout(settings.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (RuntimeException e) {

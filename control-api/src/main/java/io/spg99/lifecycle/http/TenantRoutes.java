@@ -27,7 +27,7 @@ final class TenantRoutes {
     private final Catalog catalog;
     private final Databases databases;
     private final ApiServices services;
-    private final Turns turns = new Turns();
+    private final KeyedSerializer changes = new KeyedSerializer();
 
     TenantRoutes(ApiServices services) {
         this.services = services;
@@ -70,7 +70,7 @@ final class TenantRoutes {
     /** Creates it, or finds it there: who repeats this gets no error. */
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {
         String name = request.name("tenant");
-        return turns.take(
+        return changes.submit(
                 name,
                 () -> catalog.tenants()
                         .find(name)

@@ -6,21 +6,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/** Lets what changes the same thing happen one after the other, where each first reads what the last one wrote. */
-final class Turns {
+/** Runs asynchronous tasks with the same key one after the other, so that each reads what the previous one wrote. */
+final class KeyedSerializer {
 
-    /** The end of each queue, by what it is about; none if nobody is at work. */
+    /** The last task of each key. A key without unfinished tasks has no entry. */
     private final Map<String, CompletableFuture<?>> last = new HashMap<>();
 
-    <T> CompletionStage<T> take(String about, Supplier<CompletionStage<T>> work) {
+    <T> CompletionStage<T> submit(String key, Supplier<CompletionStage<T>> work) {
         synchronized (last) {
-            CompletableFuture<?> before = last.getOrDefault(about, CompletableFuture.completedFuture(null));
+            CompletableFuture<?> before = last.getOrDefault(key, CompletableFuture.completedFuture(null));
             CompletableFuture<T> mine =
                     before.handle((done, failure) -> work.get()).thenCompose(stage -> stage);
-            last.put(about, mine);
+            last.put(key, mine);
             mine.whenComplete((done, failure) -> {
                 synchronized (last) {
-                    last.remove(about, mine);
+                    last.remove(key, mine);
                 }
             });
             return mine;

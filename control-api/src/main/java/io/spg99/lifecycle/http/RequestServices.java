@@ -7,8 +7,8 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.Authorization;
 
-/** What is the same for every request beside its handler: who sends it, and what is remembered of it. */
-interface Desk {
+/** The services that every request needs besides its handler: authenticating the caller and recording the request. */
+interface RequestServices {
 
     /**
      * Empty if the route needs no key.

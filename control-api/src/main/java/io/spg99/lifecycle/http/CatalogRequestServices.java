@@ -10,14 +10,14 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Keys, answers and operations are in the catalog. */
-final class CatalogDesk implements Desk {
+/** Authenticates and records requests with the catalog, which stores API keys, responses and operations. */
+final class CatalogRequestServices implements RequestServices {
 
     private final Catalog catalog;
     private final Idempotency idempotency;
     private final OperationLog operations;
 
-    CatalogDesk(Catalog catalog) {
+    CatalogRequestServices(Catalog catalog) {
         this.catalog = catalog;
         this.idempotency = new Idempotency(catalog.answers());
         this.operations = new OperationLog(catalog.events());
@@ -36,7 +36,7 @@ final class CatalogDesk implements Desk {
         if (session.isPresent() && !request.method().equals(HttpMethods.GET) && !SessionCookie.isFromOwnPage(request)) {
             throw ApiError.otherSite();
         }
-        return (session.isPresent() ? keys.findValid(session.get()) : keys.find(Desk.bearer(request)))
+        return (session.isPresent() ? keys.findValid(session.get()) : keys.find(RequestServices.bearer(request)))
                 .thenApply(found -> Optional.of(KeyRights.check(route, found.orElseThrow(ApiError::unauthorized))));
     }
 

@@ -57,7 +57,7 @@ final class ClientLogin {
     private Step authenticate(Authentication message) {
         return switch (message.kind()) {
             case SASL ->
-                new Say(GatewayDoor.bytes(
+                new Say(GatewayConnector.bytes(
                         out -> ClientMessages.saslInitialResponse(out, ScramExchange.SCRAM, scram.first())));
             case SASL_CONTINUE -> prove(message.data());
             case SASL_FINAL -> {
@@ -73,7 +73,7 @@ final class ClientLogin {
     private Step prove(String serverFirst) {
         try {
             byte[] proof = scram.last(serverFirst);
-            return new Say(GatewayDoor.bytes(out -> ClientMessages.saslResponse(out, proof)));
+            return new Say(GatewayConnector.bytes(out -> ClientMessages.saslResponse(out, proof)));
         } catch (ScramExchange.ScramException e) {
             return refused(e.sqlState(), String.valueOf(e.getMessage()));
         }

@@ -33,7 +33,7 @@ public final class SqlRunner {
     private final Materializer materializer;
     private final SqlSettings settings;
     private final SqlSlots slots;
-    private final GatewayDoor gateway;
+    private final GatewayConnector gateway;
 
     /**
      * @param address the Gateway's {@code host:port}
@@ -44,7 +44,7 @@ public final class SqlRunner {
         this.materializer = SystemMaterializer.get(system).materializer();
         this.settings = settings;
         this.slots = new SqlSlots(settings);
-        this.gateway = new GatewayDoor(system, address, ca);
+        this.gateway = new GatewayConnector(system, address, ca);
     }
 
     public SqlSettings settings() {
@@ -96,49 +96,49 @@ public final class SqlRunner {
     }
 
     private CompletionStage<SqlOutcome> run(SqlRequest request, SqlSlots.Slot slot, CompletionStage<?> abandoned) {
-        SqlTalk talk = new SqlTalk(request, settings, slot);
-        Pair<UniqueKillSwitch, CompletionStage<Done>> running = talk(talk);
+        SqlExchange exchange = new SqlExchange(request, settings, slot);
+        Pair<UniqueKillSwitch, CompletionStage<Done>> running = connect(exchange);
         Cancellable limit = system.scheduler()
                 .scheduleOnce(
                         settings.timeLimit(),
                         () -> {
-                            talk.give(SqlOutcome.Limited.OUT_OF_TIME);
-                            cancel(talk, running);
+                            exchange.give(SqlOutcome.Limited.OUT_OF_TIME);
+                            cancel(exchange, running);
                         },
                         system.executionContext());
         abandoned.whenComplete((gone, failure) -> {
-            if (!talk.isAnswered()) {
-                cancel(talk, running);
+            if (!exchange.isAnswered()) {
+                cancel(exchange, running);
             }
         });
         running.second().whenComplete((done, failure) -> {
             limit.cancel();
-            talk.lost(failure);
+            exchange.lost(failure);
             slot.close();
         });
-        return talk.outcome();
+        return exchange.outcome();
     }
 
-    private Pair<UniqueKillSwitch, CompletionStage<Done>> talk(SqlTalk talk) {
+    private Pair<UniqueKillSwitch, CompletionStage<Done>> connect(SqlExchange exchange) {
         Flow<ByteString, ByteString, Pair<UniqueKillSwitch, CompletionStage<Done>>> conversation = Flow.of(
                         ByteString.class)
                 .viaMat(KillSwitches.single(), Keep.right())
                 .watchTermination(Pair::create)
-                .map(talk::hear)
-                .takeWhile(said -> !talk.isOver(), true)
+                .map(exchange::hear)
+                .takeWhile(said -> !exchange.isOver(), true)
                 .filter(said -> !said.isEmpty())
                 // So that it goes on listening while the other side is slow to take what was said: both would wait for
                 // ever.
                 .buffer(4, OverflowStrategy.backpressure())
-                .prepend(Source.single(talk.begin()));
+                .prepend(Source.single(exchange.begin()));
         return gateway.connection().joinMat(conversation, Keep.right()).run(materializer);
     }
 
-    private void cancel(SqlTalk talk, Pair<UniqueKillSwitch, CompletionStage<Done>> running) {
+    private void cancel(SqlExchange exchange, Pair<UniqueKillSwitch, CompletionStage<Done>> running) {
         if (running.second().toCompletableFuture().isDone()) {
             return;
         }
-        Optional<BackendMessage.Key> key = talk.key();
+        Optional<BackendMessage.Key> key = exchange.key();
         if (key.isEmpty()) {
             running.first().shutdown();
             return;

@@ -176,15 +176,15 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
                     phase = Phase.CHECK;
                     emit(
                             toGateway,
-                            GatewayDoor.bytes(
+                            GatewayConnector.bytes(
                                     out -> ClientMessages.cancelRequest(out, cancel.processId(), cancel.secretKey())));
                 }
                 case StartupPacket.UnsupportedVersion version ->
                     refuse(new SqlError("0A000", "unsupported frontend protocol: server supports 3.0 to 3.0"));
                 case StartupPacket.Startup startup -> {
                     phase = Phase.PASSWORD;
-                    emit(toGateway, GatewayDoor.bytes(out -> ClientMessages.startup(out, startup.parameters())));
-                    emit(toClient, GatewayDoor.bytes(out -> {
+                    emit(toGateway, GatewayConnector.bytes(out -> ClientMessages.startup(out, startup.parameters())));
+                    emit(toClient, GatewayConnector.bytes(out -> {
                         if (startup.minor() > 0 || !startup.protocolOptions().isEmpty()) {
                             ServerMessages.negotiateProtocolVersion(out, startup.protocolOptions());
                         }
@@ -258,7 +258,9 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
         private void open() {
             phase = Phase.OPEN;
             login = null;
-            emit(toClient, GatewayDoor.bytes(ServerMessages::authenticationOk).concat(answers.rest()));
+            emit(
+                    toClient,
+                    GatewayConnector.bytes(ServerMessages::authenticationOk).concat(answers.rest()));
             if (heard.isReadable()) {
                 emit(toGateway, ByteString.fromArray(ByteBufUtil.getBytes(heard)));
                 heard.clear();
@@ -275,7 +277,7 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
         /** The last that the client hears. */
         private void refuse(SqlError error) {
             phase = Phase.CLOSED;
-            emit(toClient, GatewayDoor.bytes(out -> ServerMessages.fatal(out, error)));
+            emit(toClient, GatewayConnector.bytes(out -> ServerMessages.fatal(out, error)));
             completeStage();
         }
     }

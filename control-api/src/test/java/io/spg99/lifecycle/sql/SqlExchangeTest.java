@@ -24,7 +24,7 @@ import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.Test;
 
 /** A conversation with a server that says what it is told to, in pieces of any size. */
-class SqlTalkTest {
+class SqlExchangeTest {
 
     private static final SqlSettings SETTINGS =
             new SqlSettings(100_000, 1_000, 100_000, Duration.ofMinutes(1), 10, 2, 10);
@@ -34,16 +34,16 @@ class SqlTalkTest {
     private final SqlSlots slots = new SqlSlots(SETTINGS);
     private final SqlSlots.Slot slot = slots.take("ada", refused -> {}).orElseThrow();
 
-    private SqlTalk talk(SqlWork work) {
-        return new SqlTalk(new SqlRequest(new SqlLogin("ada", "pencil", "app", Map.of()), work), SETTINGS, slot);
+    private SqlExchange talk(SqlWork work) {
+        return new SqlExchange(new SqlRequest(new SqlLogin("ada", "pencil", "app", Map.of()), work), SETTINGS, slot);
     }
 
     private static ByteString said(Consumer<ByteBuf> messages) {
-        return GatewayDoor.bytes(messages);
+        return GatewayConnector.bytes(messages);
     }
 
     /** Whatever size the pieces have, they say the same. */
-    private static ByteString hear(SqlTalk talk, ByteString bytes, int pieceBytes) {
+    private static ByteString hear(SqlExchange talk, ByteString bytes, int pieceBytes) {
         ByteString answer = ByteString.emptyByteString();
         for (int at = 0; at < bytes.size(); at += pieceBytes) {
             answer = answer.concat(talk.hear(bytes.slice(at, at + pieceBytes)));
@@ -57,7 +57,7 @@ class SqlTalkTest {
         return Arrays.copyOfRange(bytes, 5 + skipped, bytes.length);
     }
 
-    private static void logIn(SqlTalk talk, int pieceBytes) throws ScramExchange.ScramException {
+    private static void logIn(SqlExchange talk, int pieceBytes) throws ScramExchange.ScramException {
         ScramExchange server =
                 new ScramExchange(ScramVerifier.of("pencil", new byte[] {1, 2}, 4096), new byte[0], "server");
         ByteString first = hear(
@@ -86,7 +86,7 @@ class SqlTalkTest {
         }
     }
 
-    private static JsonNode json(SqlTalk talk) throws Exception {
+    private static JsonNode json(SqlExchange talk) throws Exception {
         SqlOutcome outcome = talk.outcome().toCompletableFuture().getNow(SqlOutcome.Limited.OUT_OF_TIME);
         return Json.MAPPER.readTree(
                 assertInstanceOf(SqlOutcome.Answered.class, outcome).json().toArray());
@@ -99,7 +99,7 @@ class SqlTalkTest {
     @Test
     void givenAnAnswerInPiecesOfAnySize_whenHeard_thenItIsTheSame() throws Exception {
         for (int pieceBytes : new int[] {1, 2, 7, 10_000}) {
-            SqlTalk talk = talk(single());
+            SqlExchange talk = talk(single());
             logIn(talk, pieceBytes);
             assertFalse(hear(talk, said(out -> ServerMessages.readyForQuery(out, (byte) 'I')), pieceBytes)
                     .isEmpty());
@@ -119,7 +119,7 @@ class SqlTalkTest {
 
     @Test
     void givenAScript_whenAStatementFails_thenTheNextIsNotSentAndTheFirstHasItsResult() throws Exception {
-        SqlTalk talk = talk(SqlWork.script("SELECT 1; SELECT x; SELECT 3", 10));
+        SqlExchange talk = talk(SqlWork.script("SELECT 1; SELECT x; SELECT 3", 10));
         logIn(talk, 1000);
         ByteString first = talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
         assertTrue(first.utf8String().contains("SELECT 1"));
@@ -140,7 +140,7 @@ class SqlTalkTest {
 
     @Test
     void givenAnAnswerThatIsTooLarge_whenHeard_thenItEnds() throws Exception {
-        SqlTalk talk = talk(single());
+        SqlExchange talk = talk(single());
         logIn(talk, 1000);
         talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
         String value = "x".repeat(400);
@@ -153,7 +153,7 @@ class SqlTalkTest {
 
     @Test
     void givenNoticesWithoutEnd_whenHeard_thenTheyCountForTheAnswer() throws Exception {
-        SqlTalk talk = talk(SqlWork.script("DO 'many'", 10));
+        SqlExchange talk = talk(SqlWork.script("DO 'many'", 10));
         logIn(talk, 1000);
         talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
         for (int i = 0; i < 3; i++) {
@@ -165,7 +165,7 @@ class SqlTalkTest {
     /** Somebody who does not know the password must not get the statements. */
     @Test
     void givenAServerThatProvesNothing_whenItSaysWelcome_thenNothingIsSentToIt() {
-        SqlTalk talk = talk(single());
+        SqlExchange talk = talk(single());
         ByteString answer = talk.hear(said(out -> {
             ServerMessages.authenticationOk(out);
             ServerMessages.readyForQuery(out, (byte) 'I');

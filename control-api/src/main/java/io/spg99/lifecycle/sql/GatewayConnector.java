@@ -35,10 +35,10 @@ import org.apache.pekko.util.ByteString;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connections to the platform's own Gateway, and to nothing else: over TLS, its certificate checked. */
-final class GatewayDoor {
+/** Opens TLS connections to the platform's own Gateway, and to no other server. It checks the Gateway's certificate. */
+final class GatewayConnector {
 
-    private static final Logger LOG = LoggerFactory.getLogger(GatewayDoor.class);
+    private static final Logger LOG = LoggerFactory.getLogger(GatewayConnector.class);
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
 
@@ -56,7 +56,7 @@ final class GatewayDoor {
      * @param address {@code host:port}
      * @param ca      who vouches for the Gateway, in PEM
      */
-    GatewayDoor(ActorSystem<?> system, Supplier<String> address, String ca) {
+    GatewayConnector(ActorSystem<?> system, Supplier<String> address, String ca) {
         this.materializer = SystemMaterializer.get(system).materializer();
         this.tcp = Tcp.get(system);
         this.address = address;

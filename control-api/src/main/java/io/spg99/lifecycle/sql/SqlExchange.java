@@ -20,8 +20,8 @@ import org.apache.pekko.util.ByteStringBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request's conversation with the Gateway: bytes in, bytes out. It belongs to one stream; only {@link #key} and {@link #outcome}
- * are for others.
+ * The PostgreSQL protocol exchange of one SQL request with the Gateway: bytes in, bytes out. It belongs to one stream;
+ * other threads may call only {@link #key} and {@link #outcome}.
  *
  * <pre>
  * login, ReadyForQuery
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Terminate
  * </pre>
  */
-final class SqlTalk {
+final class SqlExchange {
 
     /** Notices of one request that are told; a loop may raise any number. */
     private static final int MAX_NOTICES = 200;
@@ -71,7 +71,7 @@ final class SqlTalk {
     private int errorOffset;
     private long answerBytes;
 
-    SqlTalk(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
+    SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
         this.as = request.as();
         this.work = request.work();
         this.settings = settings;
@@ -100,7 +100,7 @@ final class SqlTalk {
     }
 
     ByteString begin() {
-        return GatewayDoor.bytes(out -> ClientMessages.startup(out, as.startup()));
+        return GatewayConnector.bytes(out -> ClientMessages.startup(out, as.startup()));
     }
 
     /** @return what to say now; may be nothing */
@@ -178,7 +178,7 @@ final class SqlTalk {
             case Bare.SUSPENDED -> endStatement(Optional.empty());
             case Bare.COPY_IN -> {
                 fail(NO_COPY);
-                return GatewayDoor.bytes(out -> {
+                return GatewayConnector.bytes(out -> {
                     ClientMessages.copyFail(out, "not over HTTP");
                     // The one before was for the data that did not come.
                     ClientMessages.sync(out);
@@ -261,7 +261,7 @@ final class SqlTalk {
         turn++;
         statement = 0;
         begun = System.nanoTime();
-        return GatewayDoor.bytes(out -> say(out, work.turns().get(turn)));
+        return GatewayConnector.bytes(out -> say(out, work.turns().get(turn)));
     }
 
     private void say(ByteBuf out, List<SqlStatement> statements) {
@@ -275,7 +275,7 @@ final class SqlTalk {
                 failure == null || work.form().isScript()
                         ? new SqlOutcome.Answered(answer(failure))
                         : new SqlOutcome.Failed(SqlErrors.json(failure, errorOffset)));
-        return GatewayDoor.bytes(ClientMessages::terminate);
+        return GatewayConnector.bytes(ClientMessages::terminate);
     }
 
     private void end(SqlOutcome with) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.gateway.login.ScramVerifier;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -11,6 +12,7 @@ public final class Secrets {
 
     private static final String USER_ALPHABET = "abcdefghijklmnopqrstuvwxyz0123456789";
     private static final String API_KEY_PREFIX = "spg99_";
+    private static final int SALT_BYTES = 16;
 
     private final SecureRandom random;
 
@@ -46,7 +48,17 @@ public final class Secrets {
     }
 
     byte[] salt() {
-        return bytes(ScramVerifier.SALT_BYTES);
+        return bytes(SALT_BYTES);
+    }
+
+    /**
+     * Returns the SCRAM-SHA-256 verifier of a password, in the form in which PostgreSQL stores it.
+     *
+     * @param password printable ASCII, which SASLprep leaves unchanged
+     */
+    static String verifier(String password, byte[] salt) {
+        return ScramVerifier.of(password, salt, ScramVerifier.DEFAULT_ITERATIONS)
+                .toStored();
     }
 
     /** What is stored of an API key. It has 256 random bits: no salt and no slow hash are needed. */

@@ -51,7 +51,7 @@ public final class Tenants {
             insert.setString(3, tenant.name());
             insert.setString(4, tenant.pgUser());
             insert.setBytes(5, masterKey.seal(password, tenant.id()));
-            insert.setString(6, ScramVerifier.of(password, secrets.salt()));
+            insert.setString(6, Secrets.verifier(password, secrets.salt()));
             insert.setTimestamp(7, Timestamp.from(tenant.createdAt()));
             insert.executeUpdate();
         } catch (SQLException e) {
@@ -143,7 +143,7 @@ public final class Tenants {
                     try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.tenant"
                             + " SET sealed_password = ?, verifier = ? WHERE id = ? RETURNING pg_user")) {
                         update.setBytes(1, masterKey.seal(password, tenantId));
-                        update.setString(2, ScramVerifier.of(password, secrets.salt()));
+                        update.setString(2, Secrets.verifier(password, secrets.salt()));
                         update.setString(3, tenantId);
                         try (ResultSet rows = update.executeQuery()) {
                             return rows.next()

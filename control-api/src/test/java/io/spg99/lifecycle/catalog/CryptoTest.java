@@ -48,7 +48,7 @@ class CryptoTest {
     @Example
     void verifierFitsTheExampleOfTheRfc() throws Exception {
         byte[] salt = Base64.getDecoder().decode("W22ZaJ0SNY7soEsUEjb6gQ==");
-        String verifier = ScramVerifier.of("pencil", salt);
+        String verifier = Secrets.verifier("pencil", salt);
         String[] parts = verifier.split("[$:]", -1);
         assertEquals("SCRAM-SHA-256", parts[0]);
         assertEquals("4096", parts[1]);

@@ -415,7 +415,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? onDeleteOfNothing(delete)
                         : answer(delete.replyTo(), new DatabaseReply.NotFound());
             case Describe describe -> answer(describe.replyTo(), new DatabaseReply.NotFound());
-            case Look look -> none(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
+            case Look look -> runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
             case Start start -> answer(start.replyTo(), new DatabaseReply.NotFound());
             case Stop stop -> answer(stop.replyTo(), new DatabaseReply.NotFound());
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
@@ -427,21 +427,21 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Recovered recovered -> settled();
             case Elapsed elapsed -> onElapsedAsleep(elapsed);
             case PassivationInspected inspected -> Effect().none();
-            case Wake wake -> late(command);
-            case Idle idle -> late(command);
-            case Queue queue -> late(command);
-            case FromGeneration event -> late(command);
-            case FromQuorum event -> late(command);
-            case FromPageserver reply -> late(command);
-            case FromFreeze event -> late(command);
-            case Proceed proceed -> late(command);
-            case HandoffElapsed elapsed -> late(command);
-            case GenerationTerminated dead -> late(command);
-            case PoolsTerminated dead -> late(command);
-            case QuorumTerminated dead -> late(command);
-            case Answered<?> answered -> late(command);
-            case Projected projected -> late(command);
-            case DemandInspected inspected -> late(command);
+            case Wake wake -> ignoreStale(command);
+            case Idle idle -> ignoreStale(command);
+            case Queue queue -> ignoreStale(command);
+            case FromGeneration event -> ignoreStale(command);
+            case FromQuorum event -> ignoreStale(command);
+            case FromPageserver reply -> ignoreStale(command);
+            case FromFreeze event -> ignoreStale(command);
+            case Proceed proceed -> ignoreStale(command);
+            case HandoffElapsed elapsed -> ignoreStale(command);
+            case GenerationTerminated dead -> ignoreStale(command);
+            case PoolsTerminated dead -> ignoreStale(command);
+            case QuorumTerminated dead -> ignoreStale(command);
+            case Answered<?> answered -> ignoreStale(command);
+            case Projected projected -> ignoreStale(command);
+            case DemandInspected inspected -> ignoreStale(command);
         };
     }
 
@@ -460,7 +460,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Recovered recovered -> onRecovered(database);
             case Wake wake -> onWake(database);
             case Idle idle -> onIdle(database, idle);
-            case Queue queue -> none(() -> life.queue = queue.clients());
+            case Queue queue -> runNow(() -> life.queue = queue.clients());
             case FromGeneration event -> onGeneration(database, event.event());
             case FromQuorum event -> onQuorum(database, event.event());
             case FromPageserver reply -> onPageserver(database, reply.reply());
@@ -492,7 +492,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onCreateAgain(Existing database, Create create) {
         return switch (database.lifecycle()) {
-            case CREATING -> none(() -> creation.await(create.replyTo()));
+            case CREATING -> runNow(() -> creation.await(create.replyTo()));
             case DELETING -> answer(create.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
                 answer(create.replyTo(), accepted(database));
@@ -526,7 +526,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR ->
-                go(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
+                perform(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
                     life.tellPools(PoolsCommand.Admit.INSTANCE);
                     start.replyTo().tell(accepted((Existing) state));
                 });
@@ -546,25 +546,25 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onWake(Existing database) {
         if (life.leaving) {
-            return late(Wake.INSTANCE);
+            return ignoreStale(Wake.INSTANCE);
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> wakeNowOrSoon(database);
-            case CREATING, STOPPING -> none(() -> life.wakeLater = true);
-            case ABSENT, BOOTING, READY, DELETING, DELETED -> late(Wake.INSTANCE);
+            case CREATING, STOPPING -> runNow(() -> life.wakeLater = true);
+            case ABSENT, BOOTING, READY, DELETING, DELETED -> ignoreStale(Wake.INSTANCE);
         };
     }
 
     private Effect<DatabaseEvent, DatabaseState> wakeNowOrSoon(Existing database) {
         if (timers.isTimerActive(Timer.RETRY)) {
-            return late(Wake.INSTANCE); // short lives: the timer wakes
+            return ignoreStale(Wake.INSTANCE); // short lives: the timer wakes
         }
         if (life.shortLives > 0) {
             life.wakeLater = true;
             Duration wait = timings.backOff(life.shortLives);
-            return none(() -> startTimer(Timer.RETRY, wait));
+            return runNow(() -> startTimer(Timer.RETRY, wait));
         }
-        return go(database, boot.start(database, "somebody waits"));
+        return perform(database, boot.start(database, "somebody waits"));
     }
 
     /** @param writer of a candidate: the generation that it is to follow */
@@ -591,34 +591,34 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onGeneration(Existing database, GenerationEvent event) {
         if (event instanceof GenerationEvent.Logged logged) {
-            return none(() -> services.catalog().logged(id, logged.lines())); // of whichever generation
+            return runNow(() -> services.catalog().logged(id, logged.lines())); // of whichever generation
         }
         if (event instanceof GenerationEvent.Executed executed) {
-            return none(() -> statements.save(executed.statements())); // the same
+            return runNow(() -> statements.save(executed.statements())); // the same
         }
         if (is(life.candidate, event.generation())) {
             return onCandidate(database, event);
         }
         if (!is(life.child, event.generation())) {
-            return late(event);
+            return ignoreStale(event);
         }
         if (boot.isEarly(event)) {
             return Effect().none();
         }
         return switch (event) {
-            case GenerationEvent.InLine waits -> none(boot::onInLine);
-            case GenerationEvent.Accepting accepting -> go(database, boot.onAccepting(database, accepting));
-            case GenerationEvent.Configured configured -> go(database, boot.onConfigured(database, configured));
+            case GenerationEvent.InLine waits -> runNow(boot::onInLine);
+            case GenerationEvent.Accepting accepting -> perform(database, boot.onAccepting(database, accepting));
+            case GenerationEvent.Configured configured -> perform(database, boot.onConfigured(database, configured));
             case GenerationEvent.HandOverPrepared ready -> take(database, handoff.onHandOverPrepared(database, ready));
             case GenerationEvent.HandedOver over -> take(database, handoff.onWriterEnded(database));
             case GenerationEvent.Load load -> onLoad(database, load);
-            case GenerationEvent.Figures figures -> none(() -> meter.figures(figures));
+            case GenerationEvent.Figures figures -> runNow(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> onLogins(database, logins);
-            case GenerationEvent.Running running -> none(() -> statements.onRunning(running));
-            case GenerationEvent.Logged logged -> late(logged);
-            case GenerationEvent.Executed executed -> late(executed);
+            case GenerationEvent.Running running -> runNow(() -> statements.onRunning(running));
+            case GenerationEvent.Logged logged -> ignoreStale(logged);
+            case GenerationEvent.Executed executed -> ignoreStale(executed);
             case GenerationEvent.Ended ended -> onEnded(database, ended);
-            case GenerationEvent.Followed followed -> late(followed);
+            case GenerationEvent.Followed followed -> ignoreStale(followed);
         };
     }
 
@@ -641,15 +641,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationEvent.Accepting accepting -> take(database, handoff.onAccepting(database, accepting));
             case GenerationEvent.Configured configured -> take(database, handoff.onConfigured(database, configured));
             case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
-            case GenerationEvent.InLine waits -> late(waits);
-            case GenerationEvent.HandOverPrepared ready -> late(ready);
-            case GenerationEvent.HandedOver over -> late(over);
-            case GenerationEvent.Load load -> late(load);
-            case GenerationEvent.Figures figures -> late(figures);
-            case GenerationEvent.Logins logins -> late(logins);
-            case GenerationEvent.Running running -> late(running);
-            case GenerationEvent.Logged logged -> late(logged);
-            case GenerationEvent.Executed executed -> late(executed);
+            case GenerationEvent.InLine waits -> ignoreStale(waits);
+            case GenerationEvent.HandOverPrepared ready -> ignoreStale(ready);
+            case GenerationEvent.HandedOver over -> ignoreStale(over);
+            case GenerationEvent.Load load -> ignoreStale(load);
+            case GenerationEvent.Figures figures -> ignoreStale(figures);
+            case GenerationEvent.Logins logins -> ignoreStale(logins);
+            case GenerationEvent.Running running -> ignoreStale(running);
+            case GenerationEvent.Logged logged -> ignoreStale(logged);
+            case GenerationEvent.Executed executed -> ignoreStale(executed);
         };
     }
 
@@ -690,7 +690,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
         return life.stopLater.isPresent()
                 ? cancelBoot(database, life.stopLater.get())
-                : go(database, boot.failed(database, reason));
+                : perform(database, boot.failed(database, reason));
     }
 
     private void enterError(Existing database) {
@@ -754,10 +754,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onStopDeadline(Existing database) {
         return switch (database.lifecycle()) {
-            case STOPPING -> none(this::kill);
+            case STOPPING -> runNow(this::kill);
             case BOOTING ->
-                life.stopLater.isPresent() ? cancelBoot(database, life.stopLater.get()) : late(Timer.STOP_DEADLINE);
-            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED -> late(Timer.STOP_DEADLINE);
+                life.stopLater.isPresent()
+                        ? cancelBoot(database, life.stopLater.get())
+                        : ignoreStale(Timer.STOP_DEADLINE);
+            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED -> ignoreStale(Timer.STOP_DEADLINE);
         };
     }
 
@@ -779,7 +781,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 || idle.generation() != database.generation()
                 || database.scaleState().pastTheWriter()
                 || usedMeanwhile) {
-            return late(idle);
+            return ignoreStale(idle);
         }
         return stopWriter(database, StopCause.IDLE);
     }
@@ -850,15 +852,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPING ->
                 persist(database, "writer ended", ended(database, true, ended.reason()))
                         .thenRun((DatabaseState state) -> asleep());
-            case DELETING -> none(() -> removal.goOn(database));
-            case ABSENT, CREATING, STOPPED, ERROR, DELETED -> late(ended);
+            case DELETING -> runNow(() -> removal.goOn(database));
+            case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
         };
     }
 
     private Effect<DatabaseEvent, DatabaseState> onWriterEnded(Existing database, GenerationEvent.Ended ended) {
         return switch (database.scaleState()) {
             case STOPPING_OLD -> take(database, handoff.onWriterEnded(database));
-            case STARTING_NEW -> late(ended);
+            case STARTING_NEW -> ignoreStale(ended);
             case STEADY, PREPARING, FREEZING, DRAINING, SWITCHING, COOLDOWN, FAILED ->
                 lost(database, life.killReason.orElse(ended.reason()));
         };
@@ -883,15 +885,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onDemandInspected(Existing database, DemandInspected inspected) {
         boolean demand = inspected.activity().filter(Database::inUse).isPresent();
         if (inspected.generation() != database.generation()) {
-            return late(inspected);
+            return ignoreStale(inspected);
         }
         return switch (database.lifecycle()) {
-            case STOPPED -> demand ? onWake(database) : none(() -> life.interrupted = false);
+            case STOPPED -> demand ? onWake(database) : runNow(() -> life.interrupted = false);
             case BOOTING ->
                 boot.awaitsQuorum()
                         ? retryOrGiveUp(database, demand || unknown(inspected.activity()))
-                        : late(inspected);
-            case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> late(inspected);
+                        : ignoreStale(inspected);
+            case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(inspected);
         };
     }
 
@@ -950,14 +952,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING -> {
                 leaveInTime();
                 yield boot.clientsAreIn()
-                        ? none(() -> stopOnceReady(StopCause.MOVING))
+                        ? runNow(() -> stopOnceReady(StopCause.MOVING))
                         : cancelBoot(database, StopCause.MOVING);
             }
             case READY -> {
                 leaveInTime();
                 yield drainOrStop(database);
             }
-            case STOPPING -> none(this::leaveInTime);
+            case STOPPING -> runNow(this::leaveInTime);
         };
     }
 
@@ -969,7 +971,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (life.pools.isEmpty() || database.spec().tunables().poolMode() == PoolMode.SESSION) {
             return stopWriter(database, StopCause.MOVING);
         }
-        return none(() -> {
+        return runNow(() -> {
             Duration longest = LEAVE_DRAIN.plus(timings.leaveDeadline());
             life.tellPools(new PoolsCommand.Freeze(longest, freezeEvents));
             startTimer(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
@@ -1006,7 +1008,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (delete.force() || database.lifecycle() != Lifecycle.READY) {
             return startDeletion(database, delete.replyTo());
         }
-        return none(() -> inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
+        return runNow(() -> inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onDeleteInspected(Existing database, DeleteInspected inspected) {
@@ -1108,7 +1110,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onPassivationInspected(
             Existing database, PassivationInspected inspected) {
         if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
-            return late(inspected);
+            return ignoreStale(inspected);
         }
         if (unknown(inspected.activity())
                 || inspected.activity().filter(Database::inUse).isPresent()) {
@@ -1124,48 +1126,49 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> onElapsedAsleep(Elapsed elapsed) {
-        return elapsed.timer() == Timer.PASSIVATE ? none(this::passivate) : late(elapsed);
+        return elapsed.timer() == Timer.PASSIVATE ? runNow(this::passivate) : ignoreStale(elapsed);
     }
 
     private Effect<DatabaseEvent, DatabaseState> onElapsed(Existing database, Timer timer) {
         return switch (timer) {
             case RETRY -> onRetry(database);
             case BOOT_DEADLINE ->
-                database.lifecycle() == Lifecycle.BOOTING ? go(database, boot.onDeadline()) : late(timer);
-            case FOLLOW -> none(() -> boot.onFollowNow(database));
+                database.lifecycle() == Lifecycle.BOOTING ? perform(database, boot.onDeadline()) : ignoreStale(timer);
+            case FOLLOW -> runNow(() -> boot.onFollowNow(database));
             case STOP_DEADLINE -> onStopDeadline(database);
-            case KILL_DEADLINE -> none(() -> life.child.ifPresent(child -> context.stop(child.ref())));
+            case KILL_DEADLINE -> runNow(() -> life.child.ifPresent(child -> context.stop(child.ref())));
             case LEAVE_DRAINED ->
                 life.leaving && database.lifecycle() == Lifecycle.READY
                         ? stopWriter(database, StopCause.MOVING)
-                        : late(timer);
-            case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : late(timer);
-            case ERROR_PAUSE -> none(() -> life.tellPools(PoolsCommand.Admit.INSTANCE));
-            case PASSIVATE -> none(() -> inspectActivity(PassivationInspected::new));
+                        : ignoreStale(timer);
+            case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : ignoreStale(timer);
+            case ERROR_PAUSE -> runNow(() -> life.tellPools(PoolsCommand.Admit.INSTANCE));
+            case PASSIVATE -> runNow(() -> inspectActivity(PassivationInspected::new));
             case RESPAWN_POOLS ->
                 database.lifecycle() == Lifecycle.READY
                                 && !database.scaleState().pastTheWriter()
-                        ? none(() -> pools(database))
-                        : late(timer);
-            case RESPAWN_QUORUM -> none(() -> askQuorumAgain(database));
-            case TELL_WAKE -> none(() -> tellCatalog(database));
-            case PROJECT -> none(() -> project(database));
+                        ? runNow(() -> pools(database))
+                        : ignoreStale(timer);
+            case RESPAWN_QUORUM -> runNow(() -> askQuorumAgain(database));
+            case TELL_WAKE -> runNow(() -> tellCatalog(database));
+            case PROJECT -> runNow(() -> project(database));
         };
     }
 
     private Effect<DatabaseEvent, DatabaseState> onRetry(Existing database) {
         return switch (database.lifecycle()) {
-            case CREATING -> none(() -> creation.goOn(database));
-            case DELETING -> none(() -> removal.goOn(database));
+            case CREATING -> runNow(() -> creation.goOn(database));
+            case DELETING -> runNow(() -> removal.goOn(database));
             case STOPPED ->
                 life.wakeLater && !life.leaving
-                        ? go(database, boot.start(database, "the writer before was short-lived"))
-                        : late(Timer.RETRY);
+                        ? perform(database, boot.start(database, "the writer before was short-lived"))
+                        : ignoreStale(Timer.RETRY);
             case BOOTING ->
                 boot.awaitsQuorum()
-                        ? none(() -> inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
-                        : go(database, boot.onRetry(database));
-            case ABSENT, READY, STOPPING, ERROR, DELETED -> late(Timer.RETRY);
+                        ? runNow(
+                                () -> inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
+                        : perform(database, boot.onRetry(database));
+            case ABSENT, READY, STOPPING, ERROR, DELETED -> ignoreStale(Timer.RETRY);
         };
     }
 
@@ -1186,7 +1189,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             life.waiting = Optional.empty();
             startTimer(Timer.RESPAWN_QUORUM, RESPAWN_AFTER);
             if (boot.needsQuorum()) {
-                return none(() -> boot.kill("its quorum was lost while it prepared"));
+                return runNow(() -> boot.kill("its quorum was lost while it prepared"));
             }
             if (database.scaleState() == ScaleState.STARTING_NEW) {
                 return take(database, new Step.Lost("its quorum was lost while it took over"));
@@ -1198,14 +1201,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** A quorum that knows nothing of this generation cannot look after it: the writer is replaced. */
     private Effect<DatabaseEvent, DatabaseState> onFollowedAgain(Outcome<?> outcome) {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
-            return late(outcome);
+            return ignoreStale(outcome);
         }
-        return none(() -> killWriter("its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
+        return runNow(() -> killWriter("its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onQuorum(Existing database, QuorumEvent event) {
         return switch (event) {
-            case QuorumEvent.Chosen chosen -> go(database, boot.onChosen(chosen));
+            case QuorumEvent.Chosen chosen -> perform(database, boot.onChosen(chosen));
             case QuorumEvent.Unfollowable unfollowable -> onUnfollowable(database, unfollowable);
             case QuorumEvent.Waiting waiting -> onWaiting(database, waiting);
             case QuorumEvent.Advanced advanced -> onAdvanced(database, advanced);
@@ -1215,7 +1218,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Best effort: a Pageserver that is not there now hears of it the next time, or at the next start. */
     private Effect<DatabaseEvent, DatabaseState> onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return late(advanced);
+            return ignoreStale(advanced);
         }
         life.measures = life.measures.withWalEnd(advanced.end());
         life.advanced = Optional.of(advanced);
@@ -1235,7 +1238,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> writeMeasures(database);
             case READY ->
-                none(() -> {
+                runNow(() -> {
                     life.measuresDue = true;
                     project(database);
                 });
@@ -1269,7 +1272,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onPageserver(Existing database, PageserverReply reply) {
         if (!(reply instanceof PageserverReply.Snapshot snapshot)) {
-            return late(reply);
+            return ignoreStale(reply);
         }
         life.measures = life.measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
         life.tellQuorum(new QuorumCommand.Horizon(snapshot.horizon()));
@@ -1284,7 +1287,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         "generation={} {}",
                         waiting.generation(),
                         waiting.reason().orElse("commits go on: Safekeepers take WAL again")));
-        return none(() -> project(database));
+        return runNow(() -> project(database));
     }
 
     /** Its commits would wait for ever. The next generation has everything that it acknowledged. */
@@ -1294,15 +1297,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return Effect().none();
         }
         if (unfollowable.generation() != database.generation()) {
-            return late(unfollowable);
+            return ignoreStale(unfollowable);
         }
         return switch (database.lifecycle()) {
             case BOOTING ->
                 boot.attempt() instanceof Boot.Attempt.Starting
-                        ? none(() -> boot.kill(unfollowable.reason()))
-                        : late(unfollowable);
-            case READY -> none(() -> killWriter(unfollowable.reason()));
-            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> late(unfollowable);
+                        ? runNow(() -> boot.kill(unfollowable.reason()))
+                        : ignoreStale(unfollowable);
+            case READY -> runNow(() -> killWriter(unfollowable.reason()));
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(unfollowable);
         };
     }
 
@@ -1513,14 +1516,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return stopWriter(database, life.stopLater.get());
         }
         if (life.leaving) {
-            return late(Proceed.INSTANCE);
+            return ignoreStale(Proceed.INSTANCE);
         }
         return take(database, handoff.proceed(database));
     }
 
     private Effect<DatabaseEvent, DatabaseState> take(Existing database, Step step) {
         if (database.lifecycle() != Lifecycle.READY) {
-            return late(step);
+            return ignoreStale(step);
         }
         return switch (step) {
             case Step.Lost lost -> {
@@ -1528,11 +1531,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.child = Optional.empty();
                 yield lost(database, "handoff: " + lost.reason());
             }
-            case Step.Go go -> go(database, go);
+            case Step.Go go -> perform(database, go);
         };
     }
 
-    private EffectBuilder<DatabaseEvent, DatabaseState> go(Existing database, Step.Go step) {
+    private EffectBuilder<DatabaseEvent, DatabaseState> perform(Existing database, Step.Go step) {
         if (step.events().isEmpty()) {
             step.then().accept(database);
             return Effect().none();
@@ -1835,7 +1838,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onLook(Existing database, Look look) {
         Optional<Child> writer = life.child.filter(child -> database.lifecycle() == Lifecycle.READY);
         if (writer.isEmpty()) {
-            return none(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
+            return runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
         }
         statements.await(look);
         writer.get()
@@ -1903,11 +1906,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
         if (answered.question() != life.question) {
-            return late(answered);
+            return ignoreStale(answered);
         }
         return switch (database.lifecycle()) {
-            case CREATING -> go(database, creation.onAnswered(answered.outcome()));
-            case BOOTING -> go(database, boot.onQuorum(database, answered.outcome()));
+            case CREATING -> perform(database, creation.onAnswered(answered.outcome()));
+            case BOOTING -> perform(database, boot.onQuorum(database, answered.outcome()));
             case DELETING ->
                 removal.onAnswered(database, answered.outcome())
                         ? deleted(database)
@@ -1916,8 +1919,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 handoff.asks()
                         ? take(database, handoff.onQuorum(database, answered.outcome()))
                         : onFollowedAgain(answered.outcome());
-            case STOPPED -> none(() -> boot.onAheadAnswered(answered.outcome()));
-            case ABSENT, STOPPING, ERROR, DELETED -> late(answered);
+            case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
+            case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
         };
     }
 
@@ -1980,10 +1983,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> answer(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
-        return none(() -> replyTo.tell(reply));
+        return runNow(() -> replyTo.tell(reply));
     }
 
-    private Effect<DatabaseEvent, DatabaseState> none(Runnable action) {
+    private Effect<DatabaseEvent, DatabaseState> runNow(Runnable action) {
         action.run();
         return Effect().none();
     }
@@ -1993,7 +1996,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     /** A message that no longer matters. */
-    private Effect<DatabaseEvent, DatabaseState> late(Object message) {
+    private Effect<DatabaseEvent, DatabaseState> ignoreStale(Object message) {
         log(() -> context.getLog()
                 .debug("ignored, too late: {}", message.getClass().getSimpleName()));
         return Effect().none();

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.autoscale.Capacity;
 import io.spg99.lifecycle.database.DatabaseState.Absent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.Life.Child;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
@@ -55,7 +56,6 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
@@ -76,7 +76,6 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
-import org.slf4j.MDC;
 
 /**
  * One database. Owned by cluster sharding (one actor per database id in the cluster, on nodes with role {@code compute});
@@ -200,7 +199,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         INSTANCE
     }
 
-    private record HandoffElapsed(Handoff.Timer timer) implements Command {}
+    record HandoffElapsed(Handoff.Timer timer) implements Command {}
 
     private record GenerationTerminated(int generation) implements Command {}
 
@@ -224,31 +223,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
 
-    private record Elapsed(Timer timer) implements Command {}
+    record Elapsed(Timer timer) implements Command {}
 
-    private enum Timer {
-        /** The next attempt of whatever is being tried. */
-        RETRY,
-        BOOT_DEADLINE,
-        FOLLOW,
-        STOP_DEADLINE,
-        KILL_DEADLINE,
-        LEAVE_DRAINED,
-        LEAVE_DEADLINE,
-        ERROR_PAUSE,
-        PASSIVATE,
-        RESPAWN_POOLS,
-        RESPAWN_QUORUM,
-        TELL_WAKE,
-        PROJECT
-    }
-
-    private final ActorContext<Command> context;
-    private final TimerScheduler<Command> timers;
-    private final String id;
     private final ActorRef<ClusterSharding.ShardCommand> shard;
-    private final DatabaseServices services;
-    private final DatabaseTimings timings;
+    private final DatabaseContext actor;
     private final JournalChoice journal;
     private final ActorRef<GenerationEvent> generationEvents;
     private final ActorRef<PoolsEvent> poolsEvents;
@@ -304,14 +282,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 journal.key(),
                 SupervisorStrategy.restartWithBackoff(Duration.ofMillis(200), Duration.ofSeconds(10), 0.2));
         context.setLoggerName(Database.class);
-        this.context = context;
-        this.timers = timers;
-        this.id = id;
+        DatabaseTimings timings =
+                journal instanceof JournalChoice.InMemory ? services.timings().inHurry() : services.timings();
+        this.actor = new DatabaseContext(
+                id,
+                context,
+                new DatabaseTimers(context, timers),
+                new DatabaseLog(id, context::getLog),
+                services,
+                timings);
         this.journal = journal;
         this.shard = shard;
-        this.services = services;
-        this.timings =
-                journal instanceof JournalChoice.InMemory ? services.timings().inHurry() : services.timings();
         this.meter = new DatabaseMeter(id, services.meter());
         this.generationEvents = context.messageAdapter(GenerationEvent.class, FromGeneration::new);
         this.poolsEvents = context.messageAdapter(PoolsEvent.class, Database::fromPools);
@@ -319,21 +300,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
         this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
 
-        this.stateChanges = new StateChangePublisher(
-                id,
-                services.catalog(),
-                services.clock(),
-                line -> log(() -> context.getLog().info(line)));
+        this.stateChanges = new StateChangePublisher(id, services.catalog(), services.clock(), actor.log()::info);
         makeParts();
     }
 
     private void makeParts() {
-        life = new Life(services.autoscaler().downAfter());
-        creation = new Creation(new OwnErrands(), services, this::created);
-        boot = new Boot(new BootWorld(), timings, services.clock());
-        handoff = new Handoff(new HandoffWorld(), services.handoffTimings(), services.handoffs());
-        removal = new Removal(new OwnErrands(), services);
-        statements = new StatementMonitor(id, services.catalog());
+        life = new Life(actor.services().autoscaler().downAfter());
+        creation = new Creation(new OwnErrands(), actor.services(), this::created);
+        boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
+        handoff = new Handoff(
+                new HandoffWorld(),
+                actor.services().handoffTimings(),
+                actor.services().handoffs());
+        removal = new Removal(new OwnErrands(), actor.services());
+        statements = new StatementMonitor(actor.id(), actor.services().catalog());
     }
 
     private static Command fromPools(PoolsEvent event) {
@@ -371,7 +351,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public RetentionCriteria retentionCriteria() {
         return journal instanceof JournalChoice.InMemory
                 ? RetentionCriteria.disabled()
-                : RetentionCriteria.snapshotEvery(timings.snapshotEvery(), 2);
+                : RetentionCriteria.snapshotEvery(actor.timings().snapshotEvery(), 2);
     }
 
     @Override
@@ -384,8 +364,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** After a journal failure this object lives on, while its children and timers do not. */
     private void begin() {
         makeParts();
-        timers.cancelAll();
-        context.getSelf().tell(Recovered.INSTANCE);
+        actor.timers().cancelAll();
+        actor.tellSelf(Recovered.INSTANCE);
     }
 
     @Override
@@ -483,7 +463,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- creation -----------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onFirstCreate(Create create) {
-        return persist(new Absent(), "created", new DatabaseCreated(create.spec(), now()))
+        return persist(new Absent(), "created", new DatabaseCreated(create.spec(), actor.now()))
                 .thenRun((DatabaseState state) -> {
                     creation.await(create.replyTo());
                     creation.goOn((Existing) state);
@@ -513,9 +493,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void retry(String what, String reason) {
         life.tries++;
         life.delay = Optional.of(reason);
-        Duration wait = timings.backOff(life.tries);
-        log(() -> context.getLog().warn("{} delayed: tries={} again_in={} reason={}", what, life.tries, wait, reason));
-        startTimer(Timer.RETRY, wait);
+        Duration wait = actor.timings().backOff(life.tries);
+        actor.log().warn("{} delayed: tries={} again_in={} reason={}", what, life.tries, wait, reason);
+        actor.timers().start(Timer.RETRY, wait);
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
@@ -556,13 +536,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> wakeNowOrSoon(Existing database) {
-        if (timers.isTimerActive(Timer.RETRY)) {
+        if (actor.timers().isActive(Timer.RETRY)) {
             return ignoreStale(Wake.INSTANCE); // short lives: the timer wakes
         }
         if (life.shortLives > 0) {
             life.wakeLater = true;
-            Duration wait = timings.backOff(life.shortLives);
-            return runNow(() -> startTimer(Timer.RETRY, wait));
+            Duration wait = actor.timings().backOff(life.shortLives);
+            return runNow(() -> actor.timers().start(Timer.RETRY, wait));
         }
         return perform(database, boot.start(database, "somebody waits"));
     }
@@ -572,26 +552,29 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         DatabaseSpec spec = database.spec();
         Base base = database.made();
         GenerationSpec start = new GenerationSpec(
-                id,
+                actor.id(),
                 spec.name(),
                 spec.roleName(),
                 base.image(),
                 base.timeline(),
                 generation,
                 database.configured(),
-                services.profiles().apply(database.chosenProfile()),
+                actor.services().profiles().apply(database.chosenProfile()),
                 writer,
                 failures,
                 boot.wantedSince());
-        ActorRef<GenerationCommand> ref = context.spawn(
-                services.generation().apply(start, generationEvents), childName("generation-" + generation));
-        context.watchWith(ref, new GenerationTerminated(generation));
+        ActorRef<GenerationCommand> ref = actor.context()
+                .spawn(
+                        actor.services().generation().apply(start, generationEvents),
+                        childName("generation-" + generation));
+        actor.context().watchWith(ref, new GenerationTerminated(generation));
         return new Child(generation, ref);
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGeneration(Existing database, GenerationEvent event) {
         if (event instanceof GenerationEvent.Logged logged) {
-            return runNow(() -> services.catalog().logged(id, logged.lines())); // of whichever generation
+            return runNow(
+                    () -> actor.services().catalog().logged(actor.id(), logged.lines())); // of whichever generation
         }
         if (event instanceof GenerationEvent.Executed executed) {
             return runNow(() -> statements.save(executed.statements())); // the same
@@ -625,7 +608,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Whoever has changed one waits for the answer, whatever it is. */
     private Effect<DatabaseEvent, DatabaseState> onLogins(Existing database, GenerationEvent.Logins logins) {
         Optional<Child> from = life.child;
-        Outcome.attempt(() -> services.catalog().logins(database.spec().databaseId(), logins.logins()))
+        Outcome.attempt(() -> actor.services().catalog().logins(database.spec().databaseId(), logins.logins()))
                 .whenComplete((done, failure) ->
                         from.ifPresent(child -> child.ref().tell(GenerationCommand.LoginsKnown.INSTANCE)));
         return Effect().none();
@@ -666,7 +649,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         askQuorum(
                 database.made(),
                 replyTo -> new QuorumCommand.Follow(database.generation(), writer, replyTo, quorumEvents),
-                timings.bootDeadline().multipliedBy(2)); // the boot deadline comes first
+                actor.timings().bootDeadline().multipliedBy(2)); // the boot deadline comes first
     }
 
     private void tellPoolsOfWriter(Existing database, WriterAddress writer) {
@@ -676,14 +659,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void tellPoolsOfWriter(Existing database, int generation, Profile profile, WriterAddress writer) {
         ActorRef<PoolsCommand> pools = pools(database);
         pools.tell(new PoolsCommand.SetServerConnections(
-                services.profiles().apply(profile).serverConnections()));
+                actor.services().profiles().apply(profile).serverConnections()));
         pools.tell(new PoolsCommand.WriterReady(generation, location(writer)));
     }
 
     private void kill() {
         life.child.ifPresent(child -> {
             child.ref().tell(GenerationCommand.Kill.INSTANCE);
-            startTimer(Timer.KILL_DEADLINE, timings.killDeadline());
+            actor.timers().start(Timer.KILL_DEADLINE, actor.timings().killDeadline());
         });
     }
 
@@ -698,9 +681,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
                         "58000",
                         "database \"" + database.spec().name() + "\" cannot be started",
-                        "Try again in " + timings.errorPause().toSeconds()
+                        "Try again in " + actor.timings().errorPause().toSeconds()
                                 + " s. Its last_error in the API says why.")));
-        startTimer(Timer.ERROR_PAUSE, timings.errorPause());
+        actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
         asleep();
     }
 
@@ -720,7 +703,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                                 .thenRun((DatabaseState state) -> stop.replyTo().tell(accepted((Existing) state)));
             case STOPPED -> {
                 if (life.wakeLater) {
-                    timers.cancel(Timer.RETRY);
+                    actor.timers().cancel(Timer.RETRY);
                     life.wakeLater = false;
                     life.pools.ifPresent(pools -> refuseWaiting(database, pools));
                 }
@@ -749,7 +732,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void startStopDeadline(StopCause cause) {
-        startTimer(Timer.STOP_DEADLINE, cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline());
+        actor.timers()
+                .start(
+                        Timer.STOP_DEADLINE,
+                        cause == StopCause.MOVING
+                                ? actor.timings().leaveDeadline()
+                                : actor.timings().stopDeadline());
     }
 
     private Effect<DatabaseEvent, DatabaseState> onStopDeadline(Existing database) {
@@ -775,8 +763,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onIdle(Existing database, Idle idle) {
         Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
         Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
-        boolean usedMeanwhile =
-                life.lastUsed.filter(used -> used.plus(crossing).isAfter(now())).isPresent();
+        boolean usedMeanwhile = life.lastUsed
+                .filter(used -> used.plus(crossing).isAfter(actor.now()))
+                .isPresent();
         if (database.lifecycle() != Lifecycle.READY
                 || idle.generation() != database.generation()
                 || database.scaleState().pastTheWriter()
@@ -787,13 +776,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> stopWriter(Existing database, StopCause cause) {
-        return persist(database, "stop: cause=" + cause, new StoppingStarted(database.generation(), cause, now()))
+        return persist(database, "stop: cause=" + cause, new StoppingStarted(database.generation(), cause, actor.now()))
                 .thenRun((DatabaseState state) -> {
                     meter.ends(
                             database.generation(),
-                            services.profiles().apply(database.runningProfile()),
+                            actor.services().profiles().apply(database.runningProfile()),
                             life.measures.or(database.measures()).storedBytes(),
-                            now());
+                            actor.now());
                     handoff.over();
                     life.interrupted = false;
                     life.stopLater = Optional.empty();
@@ -817,9 +806,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boot.forget();
         life.wakeLater = false;
         life.question++; // whatever is still being asked is asked no more
-        timers.cancel(Timer.BOOT_DEADLINE);
-        timers.cancel(Timer.RETRY);
-        StoppingStarted stopping = new StoppingStarted(database.generation(), cause, now());
+        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        actor.timers().cancel(Timer.RETRY);
+        StoppingStarted stopping = new StoppingStarted(database.generation(), cause, actor.now());
         if (life.child.isPresent()) {
             return persist(database, "start cancelled: cause=" + cause, stopping)
                     .thenRun(this::kill);
@@ -843,8 +832,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onEnded(Existing database, GenerationEvent.Ended ended) {
         life.child = Optional.empty();
         statements.onWriterEnded();
-        timers.cancel(Timer.STOP_DEADLINE);
-        timers.cancel(Timer.KILL_DEADLINE);
+        actor.timers().cancel(Timer.STOP_DEADLINE);
+        actor.timers().cancel(Timer.KILL_DEADLINE);
         life.tellQuorum(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
             case BOOTING -> attemptFailed(database, ended.reason());
@@ -869,7 +858,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Asks who holds leases before those are revoked: if anybody does, the next generation is started at once. */
     private Effect<DatabaseEvent, DatabaseState> lost(Existing database, String reason) {
         boolean shortLife = life.readySince
-                .filter(since -> since.plus(timings.shortLife()).isAfter(now()))
+                .filter(since -> since.plus(actor.timings().shortLife()).isAfter(actor.now()))
                 .isPresent();
         life.shortLives = shortLife ? life.shortLives + 1 : 0;
         life.interrupted = true;
@@ -927,7 +916,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private GenerationEnded ended(Existing database, boolean orderly, String reason) {
         Optional<Measures> heard = life.measures.equals(Measures.NONE) ? Optional.empty() : Optional.of(life.measures);
-        return new GenerationEnded(database.generation(), orderly, reason, life.lastUsed, heard, now());
+        return new GenerationEnded(database.generation(), orderly, reason, life.lastUsed, heard, actor.now());
     }
 
     /** There is no writer now and nothing is being done about it: wake, leave, or wait for what comes. */
@@ -936,11 +925,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         life.stopLater = Optional.empty();
         progressed();
         if (life.leaving) {
-            context.getSelf().tell(Leave.INSTANCE);
+            actor.tellSelf(Leave.INSTANCE);
         } else if (life.wakeLater) {
-            context.getSelf().tell(Wake.INSTANCE);
+            actor.tellSelf(Wake.INSTANCE);
         } else {
-            startTimer(Timer.PASSIVATE, timings.passivateAfter());
+            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
         }
     }
 
@@ -972,9 +961,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return stopWriter(database, StopCause.MOVING);
         }
         return runNow(() -> {
-            Duration longest = LEAVE_DRAIN.plus(timings.leaveDeadline());
+            Duration longest = LEAVE_DRAIN.plus(actor.timings().leaveDeadline());
             life.tellPools(new PoolsCommand.Freeze(longest, freezeEvents));
-            startTimer(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
+            actor.timers().start(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
         });
     }
 
@@ -986,16 +975,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** The children are stopped with this actor, whatever they are still doing then. */
     private void leaveInTime() {
-        startTimer(Timer.LEAVE_DEADLINE, timings.leaveDeadline().multipliedBy(2));
+        actor.timers()
+                .start(Timer.LEAVE_DEADLINE, actor.timings().leaveDeadline().multipliedBy(2));
     }
 
     // ---- deletion -----------------------------------------------------------------------------------------------
 
     /** Nothing was written of this database: that there will never be one is. */
     private Effect<DatabaseEvent, DatabaseState> onDeleteOfNothing(Delete delete) {
-        return persist(new Absent(), "deleted before it was created", new DatabaseDeleted(now()))
+        return persist(new Absent(), "deleted before it was created", new DatabaseDeleted(actor.now()))
                 .thenRun((DatabaseState state) -> {
-                    ask(() -> services.catalog().remove(id)); // a row that stays is found by the Reconciler
+                    ask(() -> actor.services()
+                            .catalog()
+                            .remove(actor.id())); // a row that stays is found by the Reconciler
                     delete.replyTo().tell(new DatabaseReply.NotFound());
                     passivate();
                 });
@@ -1033,7 +1025,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> startDeletion(Existing database, ActorRef<DatabaseReply> replyTo) {
-        return persist(database, "deletion requested", new DeletionStarted(now()))
+        return persist(database, "deletion requested", new DeletionStarted(actor.now()))
                 .thenRun((DatabaseState state) -> {
                     forgetPlans();
                     handoff.over();
@@ -1057,7 +1049,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         progressed();
         life.question++; // whatever is still being asked is asked no more
         List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
-                .forEach(timers::cancel);
+                .forEach(actor.timers()::cancel);
     }
 
     private static PoolsCommand refusal() {
@@ -1066,7 +1058,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
-        return persist(database, "nothing is left of it", new DatabaseDeleted(now()))
+        return persist(database, "nothing is left of it", new DatabaseDeleted(actor.now()))
                 .thenRun(this::passivate);
     }
 
@@ -1074,7 +1066,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> settled() {
         life.settled = true;
-        startTimer(Timer.PASSIVATE, timings.passivateAfter());
+        actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
         return Effect().unstashAll();
     }
 
@@ -1114,7 +1106,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         if (unknown(inspected.activity())
                 || inspected.activity().filter(Database::inUse).isPresent()) {
-            startTimer(Timer.PASSIVATE, timings.passivateAfter());
+            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
         } else {
             passivate();
         }
@@ -1122,7 +1114,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void passivate() {
-        shard.tell(new ClusterSharding.Passivate<>(context.getSelf()));
+        shard.tell(new ClusterSharding.Passivate<>(actor.context().getSelf()));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onElapsedAsleep(Elapsed elapsed) {
@@ -1136,7 +1128,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 database.lifecycle() == Lifecycle.BOOTING ? perform(database, boot.onDeadline()) : ignoreStale(timer);
             case FOLLOW -> runNow(() -> boot.onFollowNow(database));
             case STOP_DEADLINE -> onStopDeadline(database);
-            case KILL_DEADLINE -> runNow(() -> life.child.ifPresent(child -> context.stop(child.ref())));
+            case KILL_DEADLINE ->
+                runNow(() -> life.child.ifPresent(child -> actor.context().stop(child.ref())));
             case LEAVE_DRAINED ->
                 life.leaving && database.lifecycle() == Lifecycle.READY
                         ? stopWriter(database, StopCause.MOVING)
@@ -1174,20 +1167,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onPoolsTerminated(PoolsTerminated dead) {
         if (life.pools.filter(dead.dead()::equals).isPresent()) {
-            log(() -> context.getLog().error("pools died: spawned again in {}", RESPAWN_AFTER));
+            actor.log().error("pools died: spawned again in {}", RESPAWN_AFTER);
             life.pools = Optional.empty();
-            startTimer(Timer.RESPAWN_POOLS, RESPAWN_AFTER);
+            actor.timers().start(Timer.RESPAWN_POOLS, RESPAWN_AFTER);
         }
         return Effect().none();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onQuorumTerminated(Existing database, QuorumTerminated dead) {
         if (life.quorum.filter(dead.dead()::equals).isPresent()) {
-            log(() -> context.getLog().error("quorum died: spawned again in {}", RESPAWN_AFTER));
+            actor.log().error("quorum died: spawned again in {}", RESPAWN_AFTER);
             life.quorum = Optional.empty();
             boot.onQuorumLost();
             life.waiting = Optional.empty();
-            startTimer(Timer.RESPAWN_QUORUM, RESPAWN_AFTER);
+            actor.timers().start(Timer.RESPAWN_QUORUM, RESPAWN_AFTER);
             if (boot.needsQuorum()) {
                 return runNow(() -> boot.kill("its quorum was lost while it prepared"));
             }
@@ -1252,12 +1245,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         Measures known = life.measures.or(database.measures());
         return known.equals(database.measures())
                 ? Effect().none()
-                : persist(database, "measured", new TimelineMeasured(known, life.lastUsed, now()));
+                : persist(database, "measured", new TimelineMeasured(known, life.lastUsed, actor.now()));
     }
 
     private void tellPageserver(Existing database, QuorumEvent.Advanced advanced) {
         Base base = database.made();
-        services.pageservers()
+        actor.services()
+                .pageservers()
                 .of(base.timeline().timeline())
                 .ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
                         base.timeline(),
@@ -1282,11 +1276,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onWaiting(Existing database, QuorumEvent.Waiting waiting) {
         life.waiting = waiting.reason();
-        log(() -> context.getLog()
+        actor.log()
                 .warn(
                         "generation={} {}",
                         waiting.generation(),
-                        waiting.reason().orElse("commits go on: Safekeepers take WAL again")));
+                        waiting.reason().orElse("commits go on: Safekeepers take WAL again"));
         return runNow(() -> project(database));
     }
 
@@ -1310,7 +1304,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void killWriter(String reason) {
-        log(() -> context.getLog().warn("writer killed: {}", reason));
+        actor.log().warn("writer killed: {}", reason);
         life.killReason = Optional.of(reason);
         kill();
     }
@@ -1336,8 +1330,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private ActorRef<PoolsCommand> pools(Existing database) {
         return life.pools.orElseGet(() -> {
-            ActorRef<PoolsCommand> pools = context.spawn(services.pools().apply(poolsEvents), childName("pools"));
-            context.watchWith(pools, new PoolsTerminated(pools));
+            ActorRef<PoolsCommand> pools =
+                    actor.context().spawn(actor.services().pools().apply(poolsEvents), childName("pools"));
+            actor.context().watchWith(pools, new PoolsTerminated(pools));
             life.pools = Optional.of(pools);
             pools.tell(new PoolsCommand.Ended(lastEnded(database)));
             pools.tell(
@@ -1372,8 +1367,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private ActorRef<QuorumCommand> quorum(Base base) {
         return life.quorum.orElseGet(() -> {
             ActorRef<QuorumCommand> quorum =
-                    context.spawn(services.quorum().apply(base.timeline()), childName("quorum"));
-            context.watchWith(quorum, new QuorumTerminated(quorum));
+                    actor.context().spawn(actor.services().quorum().apply(base.timeline()), childName("quorum"));
+            actor.context().watchWith(quorum, new QuorumTerminated(quorum));
             life.quorum = Optional.of(quorum);
             return quorum;
         });
@@ -1387,7 +1382,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- leases, description ------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onLease(Existing database, LeaseCommand command) {
-        if (meter.lease(command, now())) {
+        if (meter.lease(command, actor.now())) {
             life.tellChild(GenerationCommand.Attend.INSTANCE);
         }
         switch (command) {
@@ -1405,13 +1400,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     if (database.lifecycle() != Lifecycle.READY) {
                         acquire.since().ifPresent(boot::onWanted);
                     }
-                    life.lastUsed = Optional.of(now());
+                    life.lastUsed = Optional.of(actor.now());
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(acquire));
             }
             case LeaseCommand.Renew renew -> {
                 if (renew.connections() > renew.idle()) {
-                    life.lastUsed = Optional.of(now());
+                    life.lastUsed = Optional.of(actor.now());
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(renew));
             }
@@ -1425,7 +1420,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** What the plan allows may be used up. Whoever uses a database already is not in the way of that, also if its writer was just lost. */
     private Optional<String> mayNotWake(Existing database) {
         boolean asleep = database.lifecycle() == Lifecycle.STOPPED || database.lifecycle() == Lifecycle.ERROR;
-        return asleep && !life.interrupted ? services.meter().exhausted() : Optional.empty();
+        return asleep && !life.interrupted ? actor.services().meter().exhausted() : Optional.empty();
     }
 
     private Effect<DatabaseEvent, DatabaseState> refuse(LeaseCommand command, String message) {
@@ -1440,14 +1435,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return answer(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
         List<DatabaseEvent> events = new ArrayList<>();
-        events.add(new TunablesChanged(change.tunables(), now()));
+        events.add(new TunablesChanged(change.tunables(), actor.now()));
         change.size().filter(size -> size != database.spec().size()).ifPresent(size -> {
             handoff.forgive();
-            events.add(new SizeChanged(size, now()));
+            events.add(new SizeChanged(size, actor.now()));
         });
         return persist(database, "tunables changed", events.toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> {
-                    context.getSelf().tell(Proceed.INSTANCE);
+                    actor.tellSelf(Proceed.INSTANCE);
                     life.tellPools(
                             new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
                     change.replyTo().tell(accepted((Existing) state));
@@ -1464,27 +1459,26 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private EffectBuilder<DatabaseEvent, DatabaseState> choose(Existing database, Profile profile, String reason) {
         handoff.forgive();
-        return persist(database, profile + " chosen: " + reason, new ProfileChosen(profile, reason, now()))
-                .thenRun((DatabaseState state) -> context.getSelf().tell(Proceed.INSTANCE));
+        return persist(database, profile + " chosen: " + reason, new ProfileChosen(profile, reason, actor.now()))
+                .thenRun((DatabaseState state) -> actor.tellSelf(Proceed.INSTANCE));
     }
 
     /** Looks each time whether another profile would do better; only between handoffs. */
     private Effect<DatabaseEvent, DatabaseState> onLoad(Existing database, GenerationEvent.Load load) {
         measure(database, load);
         life.load
-                .add(load, life.queue, now())
-                .ifPresent(sample ->
-                        log(() -> context.getLog().debug("load: generation={} {}", load.generation(), sample)));
+                .add(load, life.queue, actor.now())
+                .ifPresent(sample -> actor.log().debug("load: generation={} {}", load.generation(), sample));
         if (database.lifecycle() != Lifecycle.READY || database.scaleState() != ScaleState.STEADY) {
             return Effect().none();
         }
         Autoscaler.Decision decision = Autoscaler.decide(
-                services.autoscaler(),
+                actor.services().autoscaler(),
                 database.spec().tunables(),
-                profile -> capacity(services.profiles().apply(profile)),
+                profile -> capacity(actor.services().profiles().apply(profile)),
                 database.chosenProfile(),
                 life.load.samples(),
-                now());
+                actor.now());
         life.decision = Optional.of(decision.explanation());
         return decision.profile().isPresent()
                 ? choose(database, decision.profile().get(), decision.explanation())
@@ -1494,10 +1488,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void measure(Existing database, GenerationEvent.Load load) {
         boolean ask = meter.load(
                 load,
-                services.profiles().apply(database.runningProfile()),
+                actor.services().profiles().apply(database.runningProfile()),
                 life.queue,
                 life.measures.or(database.measures()).storedBytes(),
-                now());
+                actor.now());
         if (ask) {
             life.tellChild(GenerationCommand.Measure.INSTANCE);
         }
@@ -1552,7 +1546,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command) {
-            Database.this.askQuorum(base, command, timings.prepareTimeout());
+            Database.this.askQuorum(base, command, actor.timings().prepareTimeout());
         }
 
         @Override
@@ -1571,9 +1565,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         @Override
         public void begin() {
             life.wakeLater = false;
-            timers.cancel(Timer.PASSIVATE);
-            timers.cancel(Timer.ERROR_PAUSE);
-            timers.cancel(Timer.RETRY);
+            actor.timers().cancel(Timer.PASSIVATE);
+            actor.timers().cancel(Timer.ERROR_PAUSE);
+            actor.timers().cancel(Timer.RETRY);
         }
 
         @Override
@@ -1622,11 +1616,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void followSoon(Duration after) {
-            // A first commit waits for this, and no timer of Pekko's comes sooner than two ticks of its clock.
-            context.pipeToSelf(
-                    new CompletableFuture<Timer>()
-                            .completeOnTimeout(Timer.FOLLOW, after.toNanos(), TimeUnit.NANOSECONDS),
-                    (timer, failure) -> new Elapsed(Timer.FOLLOW));
+            actor.timers().startPrecise(Timer.FOLLOW, after);
         }
 
         @Override
@@ -1652,12 +1642,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void startDeadline() {
-            startTimer(Timer.BOOT_DEADLINE, timings.bootDeadline());
+            actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
         }
 
         @Override
         public void cancelDeadline() {
-            timers.cancel(Timer.BOOT_DEADLINE);
+            actor.timers().cancel(Timer.BOOT_DEADLINE);
         }
 
         @Override
@@ -1672,20 +1662,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void backOff(int failures) {
-            startTimer(Timer.RETRY, timings.backOff(failures));
+            actor.timers().start(Timer.RETRY, actor.timings().backOff(failures));
         }
 
         @Override
         public void ready(Existing database, Optional<ColdStarts.Wake> wake) {
-            life.readySince = Optional.of(now());
+            life.readySince = Optional.of(actor.now());
             handoff.over();
-            context.getSelf().tell(Proceed.INSTANCE);
+            actor.tellSelf(Proceed.INSTANCE);
             life.advanced.ifPresent(advanced -> tellPageserver(database, advanced));
             wake.ifPresent(over -> {
                 Map<String, Duration> phases = over.finish();
-                services.coldStarts().record(phases);
+                actor.services().coldStarts().record(phases);
                 meter.woke(phases);
-                log(() -> context.getLog().info("cold start: generation={} {}", database.generation(), over));
+                actor.log().info("cold start: generation={} {}", database.generation(), over);
             });
         }
 
@@ -1704,7 +1694,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         askQuorum(
                 database.made(),
                 replyTo -> new QuorumCommand.Prepare(generation, replyTo, quorumEvents),
-                timings.prepareTimeout());
+                actor.timings().prepareTimeout());
     }
 
     private final class HandoffWorld implements Handoff.World {
@@ -1758,7 +1748,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             askQuorum(
                     database.made(),
                     replyTo -> new QuorumCommand.Follow(generation, writer, replyTo, quorumEvents),
-                    timings.bootDeadline());
+                    actor.timings().bootDeadline());
         }
 
         @Override
@@ -1775,32 +1765,32 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             life.child = life.candidate;
             life.candidate = Optional.empty();
             life.killReason = Optional.empty();
-            life.readySince = Optional.of(now());
+            life.readySince = Optional.of(actor.now());
         }
 
         @Override
         public void proceedSoon() {
-            context.getSelf().tell(Proceed.INSTANCE);
+            actor.tellSelf(Proceed.INSTANCE);
         }
 
         @Override
         public void start(Handoff.Timer timer, Duration after) {
-            timers.startSingleTimer(timer, new HandoffElapsed(timer), after);
+            actor.timers().start(timer, after);
         }
 
         @Override
         public void cancel(Handoff.Timer timer) {
-            timers.cancel(timer);
+            actor.timers().cancel(timer);
         }
 
         @Override
         public Instant now() {
-            return Database.this.now();
+            return actor.now();
         }
 
         @Override
         public void info(String line) {
-            log(() -> context.getLog().info(line));
+            actor.log().info(line);
         }
     }
 
@@ -1811,18 +1801,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .map(quorum -> AskPattern.<QuorumCommand, QuorumReply>ask(
                                 quorum,
                                 QuorumCommand.GetPositions::new,
-                                timings.activityTimeout(),
-                                context.getSystem().scheduler())
+                                actor.timings().activityTimeout(),
+                                actor.context().getSystem().scheduler())
                         .handle((reply, failure) -> reply instanceof QuorumReply.Positions positions
                                         && !positions.quorum().equals(Lsn.ZERO)
                                 ? Optional.of(positions.quorum())
                                 : Optional.<Lsn>empty()))
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
-        context.pipeToSelf(
-                activity().thenCombine(end, (activity, lsn) -> new Inspected(describe.replyTo(), activity, lsn)),
-                (inspected, failure) -> inspected == null
-                        ? new Inspected(describe.replyTo(), Optional.empty(), Optional.empty())
-                        : inspected);
+        actor.context()
+                .pipeToSelf(
+                        activity()
+                                .thenCombine(end, (activity, lsn) -> new Inspected(describe.replyTo(), activity, lsn)),
+                        (inspected, failure) -> inspected == null
+                                ? new Inspected(describe.replyTo(), Optional.empty(), Optional.empty())
+                                : inspected);
         return Effect().none();
     }
 
@@ -1849,7 +1841,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private DatabaseReply accepted(Existing database) {
-        return new DatabaseReply.Accepted(view(database), lastSequenceNumber(context));
+        return new DatabaseReply.Accepted(view(database), lastSequenceNumber(actor.context()));
     }
 
     private DatabaseView view(Existing database) {
@@ -1860,7 +1852,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.wakeLater,
                 life.waiting.or(() -> life.delay),
                 life.decision);
-        return live.view(database, services.workerId(), services.enforced());
+        return live.view(database, actor.services().workerId(), actor.services().enforced());
     }
 
     // ---- projection ---------------------------------------------------------------------------------------------
@@ -1876,9 +1868,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         life.projecting = true;
         life.projectAgain = false;
-        CompletionStage<Done> written =
-                Outcome.attempt(() -> services.catalog().project(view(database), lastSequenceNumber(context)));
-        context.pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
+        CompletionStage<Done> written = Outcome.attempt(
+                () -> actor.services().catalog().project(view(database), lastSequenceNumber(actor.context())));
+        actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onProjected(Existing database, Projected projected) {
@@ -1894,9 +1886,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 }
             }
             case Outcome.Failed<Done> failed -> {
-                log(() -> context.getLog()
-                        .warn("catalog not written: again_in={} reason={}", PROJECT_AGAIN, failed.reason()));
-                startTimer(Timer.PROJECT, PROJECT_AGAIN);
+                actor.log().warn("catalog not written: again_in={} reason={}", PROJECT_AGAIN, failed.reason());
+                actor.timers().start(Timer.PROJECT, PROJECT_AGAIN);
             }
         }
         return Effect().none();
@@ -1927,23 +1918,28 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Asks a port; the answer to any older question is not waited for any longer. */
     private <T> void ask(Supplier<CompletionStage<T>> port) {
         long question = ++life.question;
-        context.pipeToSelf(
-                Outcome.attempt(port), (value, failure) -> new Answered<>(question, Outcome.of(value, failure)));
+        actor.context()
+                .pipeToSelf(
+                        Outcome.attempt(port),
+                        (value, failure) -> new Answered<>(question, Outcome.of(value, failure)));
     }
 
     private void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command, Duration timeout) {
         long question = ++life.question;
-        context.ask(
-                QuorumReply.class,
-                quorum(base),
-                timeout,
-                command::apply,
-                (reply, failure) -> new Answered<>(question, Outcome.of(reply, failure)));
+        actor.context()
+                .ask(
+                        QuorumReply.class,
+                        quorum(base),
+                        timeout,
+                        command::apply,
+                        (reply, failure) -> new Answered<>(question, Outcome.of(reply, failure)));
     }
 
     private void inspectActivity(Function<Optional<PoolsEvent.Activity>, Command> inspected) {
-        context.pipeToSelf(
-                activity(), (activity, failure) -> inspected.apply(activity == null ? Optional.empty() : activity));
+        actor.context()
+                .pipeToSelf(
+                        activity(),
+                        (activity, failure) -> inspected.apply(activity == null ? Optional.empty() : activity));
     }
 
     /** Empty if there are no pools, or they do not answer. Never fails. */
@@ -1952,8 +1948,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .map(pools -> AskPattern.<PoolsCommand, PoolsEvent.Activity>ask(
                                 pools,
                                 PoolsCommand.GetActivity::new,
-                                timings.activityTimeout(),
-                                context.getSystem().scheduler())
+                                actor.timings().activityTimeout(),
+                                actor.context().getSystem().scheduler())
                         .handle((activity, failure) -> Optional.ofNullable(activity)))
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
     }
@@ -1963,7 +1959,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return Effect().persist(List.of(events)).thenRun((DatabaseState after) -> {
             stateChanges.note(before, after, List.of(events), reason);
             if (isWakeOfClient(before, after)) {
-                startTimer(Timer.TELL_WAKE, WAKE_UNTOLD);
+                actor.timers().start(Timer.TELL_WAKE, WAKE_UNTOLD);
             } else {
                 tellCatalog(after);
             }
@@ -1977,7 +1973,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void tellCatalog(DatabaseState state) {
-        timers.cancel(Timer.TELL_WAKE);
+        actor.timers().cancel(Timer.TELL_WAKE);
         stateChanges.announce();
         project(state);
     }
@@ -1991,27 +1987,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return Effect().none();
     }
 
-    private void startTimer(Timer timer, Duration after) {
-        timers.startSingleTimer(timer, new Elapsed(timer), after);
-    }
-
-    /** A message that no longer matters. */
     private Effect<DatabaseEvent, DatabaseState> ignoreStale(Object message) {
-        log(() -> context.getLog()
-                .debug("ignored, too late: {}", message.getClass().getSimpleName()));
-        return Effect().none();
-    }
-
-    private void log(Runnable line) {
-        MDC.put("database", id);
-        try {
-            line.run();
-        } finally {
-            MDC.remove("database");
-        }
-    }
-
-    private Instant now() {
-        return services.clock().instant();
+        return runNow(() -> actor.ignoreStale(message));
     }
 }

@@ -1,0 +1,47 @@
+package io.spg99.lifecycle.database;
+
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.MDC;
+
+/** The log of one Database actor. Each line has the database's id in its MDC. Only the actor's thread may use it. */
+final class DatabaseLog {
+
+    private final String id;
+    private final Supplier<Logger> logger;
+
+    /** @param logger is called for each line, because Pekko fills in its own MDC values at that call */
+    DatabaseLog(String id, Supplier<Logger> logger) {
+        this.id = id;
+        this.logger = logger;
+    }
+
+    void debug(String format, Object... arguments) {
+        withId(() -> logger.get().debug(format, arguments));
+    }
+
+    void info(String line) {
+        withId(() -> logger.get().info(line));
+    }
+
+    void info(String format, Object... arguments) {
+        withId(() -> logger.get().info(format, arguments));
+    }
+
+    void warn(String format, Object... arguments) {
+        withId(() -> logger.get().warn(format, arguments));
+    }
+
+    void error(String format, Object... arguments) {
+        withId(() -> logger.get().error(format, arguments));
+    }
+
+    private void withId(Runnable line) {
+        MDC.put("database", id);
+        try {
+            line.run();
+        } finally {
+            MDC.remove("database");
+        }
+    }
+}

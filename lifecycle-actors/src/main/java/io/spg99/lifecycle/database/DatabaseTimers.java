@@ -1,0 +1,81 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.database.Database.Command;
+import io.spg99.lifecycle.database.Database.Elapsed;
+import io.spg99.lifecycle.database.Database.HandoffElapsed;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/** The timers of one Database actor. Starting a timer that is already running replaces it. */
+final class DatabaseTimers {
+
+    /** Each timer arrives as an {@link Elapsed} message. */
+    enum Timer {
+        /** The next attempt of a creation, wake or deletion is due. */
+        RETRY,
+        /** The starting writer has not become ready in time. */
+        BOOT_DEADLINE,
+        /** The Safekeepers should now follow the starting writer. */
+        FOLLOW,
+        /** The writer has not stopped cleanly in time. */
+        STOP_DEADLINE,
+        /** The killed writer has not ended in time. */
+        KILL_DEADLINE,
+        /** Running transactions have had their time to finish before the database leaves this node. */
+        LEAVE_DRAINED,
+        /** The actor must stop now, whatever its children are doing. */
+        LEAVE_DEADLINE,
+        /** Clients may again wake a database that is in {@code error}. */
+        ERROR_PAUSE,
+        /** The database has been stopped for long enough that its actor may leave memory. */
+        PASSIVATE,
+        RESPAWN_POOLS,
+        RESPAWN_QUORUM,
+        /** The catalog must now be told of a wake, even if the wake is not over. */
+        TELL_WAKE,
+        /** A failed write to the catalog is due again. */
+        PROJECT
+    }
+
+    private final ActorContext<Command> context;
+    private final TimerScheduler<Command> timers;
+
+    DatabaseTimers(ActorContext<Command> context, TimerScheduler<Command> timers) {
+        this.context = context;
+        this.timers = timers;
+    }
+
+    void start(Timer timer, Duration after) {
+        timers.startSingleTimer(timer, new Elapsed(timer), after);
+    }
+
+    void start(Handoff.Timer timer, Duration after) {
+        timers.startSingleTimer(timer, new HandoffElapsed(timer), after);
+    }
+
+    /** Starts a timer that is not delayed by the two ticks that Pekko's timers need. It cannot be cancelled. */
+    void startPrecise(Timer timer, Duration after) {
+        context.pipeToSelf(
+                new CompletableFuture<Timer>().completeOnTimeout(timer, after.toNanos(), TimeUnit.NANOSECONDS),
+                (elapsed, failure) -> new Elapsed(timer));
+    }
+
+    boolean isActive(Timer timer) {
+        return timers.isTimerActive(timer);
+    }
+
+    void cancel(Timer timer) {
+        timers.cancel(timer);
+    }
+
+    void cancel(Handoff.Timer timer) {
+        timers.cancel(timer);
+    }
+
+    void cancelAll() {
+        timers.cancelAll();
+    }
+}

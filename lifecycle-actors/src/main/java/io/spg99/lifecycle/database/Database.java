@@ -207,8 +207,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record QuorumTerminated(ActorRef<QuorumCommand> dead) implements Command {}
 
-    /** An answer, or the failure to get one in time, to question number {@code question}. */
-    private record Answered<T>(long question, Outcome<T> outcome) implements Command {}
+    /** The answer to request number {@code request}, or the failure to get one in time. */
+    record Answered<T>(long request, Outcome<T> outcome) implements Command {}
 
     private record Projected(Outcome<Done> outcome) implements Command {}
 
@@ -235,11 +235,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final ActorRef<FreezeEvent> freezeEvents;
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
-    private Creation creation;
-    private Boot boot;
-    private Handoff handoff;
-    private Removal removal;
+    private RetryingRequests requests;
     private StatementMonitor statements;
+    private Handoff handoff;
+    private Boot boot;
+    private Creation creation;
+    private Removal removal;
     private Life life;
 
     public static Behavior<Command> create(
@@ -306,14 +307,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void makeParts() {
         life = new Life(actor.services().autoscaler().downAfter());
-        creation = new Creation(new OwnErrands(), actor.services(), this::created);
-        boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
+        requests = new RetryingRequests(actor);
+        statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
                 actor.services().handoffTimings(),
                 actor.services().handoffs());
+        boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
+        creation = new Creation(new OwnErrands(), actor.services(), this::created);
         removal = new Removal(new OwnErrands(), actor.services());
-        statements = new StatementMonitor(actor.id(), actor.services().catalog());
     }
 
     private static Command fromPools(PoolsEvent event) {
@@ -482,20 +484,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void created(Existing database) {
         creation.answer(accepted(database));
         asleep();
-    }
-
-    private void progressed() {
-        life.tries = 0;
-        life.delay = Optional.empty();
-    }
-
-    /** For work without an end of tries. */
-    private void retry(String what, String reason) {
-        life.tries++;
-        life.delay = Optional.of(reason);
-        Duration wait = actor.timings().backOff(life.tries);
-        actor.log().warn("{} delayed: tries={} again_in={} reason={}", what, life.tries, wait, reason);
-        actor.timers().start(Timer.RETRY, wait);
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
@@ -805,7 +793,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         });
         boot.forget();
         life.wakeLater = false;
-        life.question++; // whatever is still being asked is asked no more
+        requests.abandon();
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         actor.timers().cancel(Timer.RETRY);
         StoppingStarted stopping = new StoppingStarted(database.generation(), cause, actor.now());
@@ -895,7 +883,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return persist(
                         database,
                         "nobody waits any longer",
-                        ended(database, false, life.delay.orElse("the quorum could not be reached")))
+                        ended(database, false, requests.lastFailure().orElse("the quorum could not be reached")))
                 .thenRun((DatabaseState state) -> asleep());
     }
 
@@ -923,7 +911,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void asleep() {
         life.readySince = Optional.empty();
         life.stopLater = Optional.empty();
-        progressed();
+        requests.clearFailures();
         if (life.leaving) {
             actor.tellSelf(Leave.INSTANCE);
         } else if (life.wakeLater) {
@@ -985,7 +973,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onDeleteOfNothing(Delete delete) {
         return persist(new Absent(), "deleted before it was created", new DatabaseDeleted(actor.now()))
                 .thenRun((DatabaseState state) -> {
-                    ask(() -> actor.services()
+                    requests.ask(() -> actor.services()
                             .catalog()
                             .remove(actor.id())); // a row that stays is found by the Reconciler
                     delete.replyTo().tell(new DatabaseReply.NotFound());
@@ -1046,8 +1034,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void forgetPlans() {
         boot.forgetAll();
         life.wakeLater = false;
-        progressed();
-        life.question++; // whatever is still being asked is asked no more
+        requests.clearFailures();
+        requests.abandon();
         List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
                 .forEach(actor.timers()::cancel);
     }
@@ -1541,7 +1529,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final class OwnErrands implements Errands {
         @Override
         public <T> void ask(Supplier<CompletionStage<T>> port) {
-            Database.this.ask(port);
+            requests.ask(port);
         }
 
         @Override
@@ -1551,12 +1539,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void progressed() {
-            Database.this.progressed();
+            requests.clearFailures();
         }
 
         @Override
         public void retry(String what, String reason) {
-            Database.this.retry(what, reason);
+            requests.retry(what, reason);
         }
     }
 
@@ -1652,12 +1640,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void progressed() {
-            Database.this.progressed();
+            requests.clearFailures();
         }
 
         @Override
         public void retry(String reason) {
-            Database.this.retry("wake", reason);
+            requests.retry("wake", reason);
         }
 
         @Override
@@ -1850,7 +1838,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.lastUsed,
                 life.connections,
                 life.wakeLater,
-                life.waiting.or(() -> life.delay),
+                life.waiting.or(requests::lastFailure),
                 life.decision);
         return live.view(database, actor.services().workerId(), actor.services().enforced());
     }
@@ -1896,7 +1884,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- helpers ------------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
-        if (answered.question() != life.question) {
+        if (requests.isStale(answered)) {
             return ignoreStale(answered);
         }
         return switch (database.lifecycle()) {
@@ -1915,24 +1903,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    /** Asks a port; the answer to any older question is not waited for any longer. */
-    private <T> void ask(Supplier<CompletionStage<T>> port) {
-        long question = ++life.question;
-        actor.context()
-                .pipeToSelf(
-                        Outcome.attempt(port),
-                        (value, failure) -> new Answered<>(question, Outcome.of(value, failure)));
-    }
-
     private void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command, Duration timeout) {
-        long question = ++life.question;
-        actor.context()
-                .ask(
-                        QuorumReply.class,
-                        quorum(base),
-                        timeout,
-                        command::apply,
-                        (reply, failure) -> new Answered<>(question, Outcome.of(reply, failure)));
+        requests.ask(quorum(base), command, timeout);
     }
 
     private void inspectActivity(Function<Optional<PoolsEvent.Activity>, Command> inspected) {

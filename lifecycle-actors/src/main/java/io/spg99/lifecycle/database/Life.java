@@ -49,12 +49,6 @@ final class Life {
 
     Optional<ActorRef<PoolsCommand>> pools = Optional.empty();
     Optional<ActorRef<QuorumCommand>> quorum = Optional.empty();
-    /** Number of the last question; answers to older ones come too late. */
-    long question;
-    /** Failed tries in a row of what has no end of tries: creation, deletion, reaching the quorum. */
-    int tries;
-    /** Why the last of these tries failed; users see it as {@code last_error}. */
-    Optional<String> delay = Optional.empty();
     /** Why the writer's commits wait, as the quorum says; shown as {@code last_error} while they do. */
     Optional<String> waiting = Optional.empty();
     /** Writers in a row that were lost soon after ready. */

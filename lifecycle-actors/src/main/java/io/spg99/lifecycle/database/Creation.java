@@ -4,7 +4,6 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,14 +17,16 @@ final class Creation {
     /** Those who wait for a creation at the same time: one API request, and its repetitions. */
     private static final int MAX_CREATORS = 16;
 
-    private final Errands errands;
+    private final RetryingRequests requests;
+    private final QuorumChild quorum;
     private final DatabaseServices services;
     private final Consumer<Existing> done;
     private final List<ActorRef<DatabaseReply>> creators = new ArrayList<>();
 
     /** @param done told when it is written that the database is whole */
-    Creation(Errands errands, DatabaseServices services, Consumer<Existing> done) {
-        this.errands = errands;
+    Creation(RetryingRequests requests, QuorumChild quorum, DatabaseServices services, Consumer<Existing> done) {
+        this.requests = requests;
+        this.quorum = quorum;
         this.services = services;
         this.done = done;
     }
@@ -48,8 +49,8 @@ final class Creation {
     void goOn(Existing database) {
         database.begin()
                 .ifPresentOrElse(
-                        base -> errands.askQuorum(base, QuorumCommand.Create::new),
-                        () -> errands.ask(
+                        quorum::create,
+                        () -> requests.ask(
                                 () -> services.timelines().make(database.spec().timeline())));
     }
 
@@ -59,7 +60,7 @@ final class Creation {
             return Step.go(
                     "base made",
                     database -> {
-                        errands.progressed();
+                        requests.clearFailures();
                         goOn(database);
                     },
                     BaseMade.of(base, now));
@@ -67,6 +68,6 @@ final class Creation {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {
             return Step.go("timeline created", done, new TimelineCreated(now));
         }
-        return Step.act(() -> errands.retry("creation", Outcome.why(outcome)));
+        return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
     }
 }

@@ -57,7 +57,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -100,9 +99,6 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 public final class Database extends EventSourcedBehavior<Database.Command, DatabaseEvent, DatabaseState> {
 
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Database");
-
-    /** Time for a dead pools or quorum child to be replaced; long enough that one that dies at once makes no busy loop. */
-    private static final Duration RESPAWN_AFTER = Duration.ofMillis(500);
 
     /** For transactions that run when the database leaves its node. */
     private static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
@@ -188,7 +184,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record FromGeneration(GenerationEvent event) implements Command {}
 
-    private record FromQuorum(QuorumEvent event) implements Command {}
+    record FromQuorum(QuorumEvent event) implements Command {}
 
     private record FromPageserver(PageserverReply reply) implements Command {}
 
@@ -205,7 +201,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record PoolsTerminated(ActorRef<PoolsCommand> dead) implements Command {}
 
-    private record QuorumTerminated(ActorRef<QuorumCommand> dead) implements Command {}
+    record QuorumTerminated(ActorRef<QuorumCommand> dead) implements Command {}
 
     /** The answer to request number {@code request}, or the failure to get one in time. */
     record Answered<T>(long request, Outcome<T> outcome) implements Command {}
@@ -230,12 +226,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final JournalChoice journal;
     private final ActorRef<GenerationEvent> generationEvents;
     private final ActorRef<PoolsEvent> poolsEvents;
-    private final ActorRef<QuorumEvent> quorumEvents;
     private final ActorRef<PageserverReply> pageserverReplies;
     private final ActorRef<FreezeEvent> freezeEvents;
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
     private RetryingRequests requests;
+    private ChildSpawner spawner;
+    private QuorumChild quorum;
     private StatementMonitor statements;
     private Handoff handoff;
     private Boot boot;
@@ -297,7 +294,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.meter = new DatabaseMeter(id, services.meter());
         this.generationEvents = context.messageAdapter(GenerationEvent.class, FromGeneration::new);
         this.poolsEvents = context.messageAdapter(PoolsEvent.class, Database::fromPools);
-        this.quorumEvents = context.messageAdapter(QuorumEvent.class, FromQuorum::new);
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
         this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
 
@@ -308,14 +304,16 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void makeParts() {
         life = new Life(actor.services().autoscaler().downAfter());
         requests = new RetryingRequests(actor);
+        spawner = new ChildSpawner(actor.context());
+        quorum = new QuorumChild(actor, spawner, requests);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
                 actor.services().handoffTimings(),
                 actor.services().handoffs());
         boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
-        creation = new Creation(new OwnErrands(), actor.services(), this::created);
-        removal = new Removal(new OwnErrands(), actor.services());
+        creation = new Creation(requests, quorum, actor.services(), this::created);
+        removal = new Removal(requests, quorum, actor.services());
     }
 
     private static Command fromPools(PoolsEvent event) {
@@ -551,11 +549,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 writer,
                 failures,
                 boot.wantedSince());
-        ActorRef<GenerationCommand> ref = actor.context()
-                .spawn(
-                        actor.services().generation().apply(start, generationEvents),
-                        childName("generation-" + generation));
-        actor.context().watchWith(ref, new GenerationTerminated(generation));
+        ActorRef<GenerationCommand> ref = spawner.spawn(
+                "generation-" + generation,
+                actor.services().generation().apply(start, generationEvents),
+                dead -> new GenerationTerminated(generation));
         return new Child(generation, ref);
     }
 
@@ -631,13 +628,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private static WriterLocation location(WriterAddress writer) {
         return new WriterLocation(writer.host(), writer.port(), writer.socket().map(Path::toString));
-    }
-
-    private void follow(Existing database, WriterAddress writer) {
-        askQuorum(
-                database.made(),
-                replyTo -> new QuorumCommand.Follow(database.generation(), writer, replyTo, quorumEvents),
-                actor.timings().bootDeadline().multipliedBy(2)); // the boot deadline comes first
     }
 
     private void tellPoolsOfWriter(Existing database, WriterAddress writer) {
@@ -822,7 +812,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         statements.onWriterEnded();
         actor.timers().cancel(Timer.STOP_DEADLINE);
         actor.timers().cancel(Timer.KILL_DEADLINE);
-        life.tellQuorum(new QuorumCommand.Release(ended.generation()));
+        quorum.tell(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
             case BOOTING -> attemptFailed(database, ended.reason());
             case READY -> onWriterEnded(database, ended);
@@ -1155,20 +1145,16 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onPoolsTerminated(PoolsTerminated dead) {
         if (life.pools.filter(dead.dead()::equals).isPresent()) {
-            actor.log().error("pools died: spawned again in {}", RESPAWN_AFTER);
+            actor.log().error("pools died: spawned again in {}", ChildSpawner.RESPAWN_AFTER);
             life.pools = Optional.empty();
-            actor.timers().start(Timer.RESPAWN_POOLS, RESPAWN_AFTER);
+            actor.timers().start(Timer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
         }
         return Effect().none();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onQuorumTerminated(Existing database, QuorumTerminated dead) {
-        if (life.quorum.filter(dead.dead()::equals).isPresent()) {
-            actor.log().error("quorum died: spawned again in {}", RESPAWN_AFTER);
-            life.quorum = Optional.empty();
+        if (quorum.onTerminated(dead.dead())) {
             boot.onQuorumLost();
-            life.waiting = Optional.empty();
-            actor.timers().start(Timer.RESPAWN_QUORUM, RESPAWN_AFTER);
             if (boot.needsQuorum()) {
                 return runNow(() -> boot.kill("its quorum was lost while it prepared"));
             }
@@ -1257,18 +1243,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return ignoreStale(reply);
         }
         life.measures = life.measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
-        life.tellQuorum(new QuorumCommand.Horizon(snapshot.horizon()));
+        quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
         life.tellChild(new GenerationCommand.SnapshotPublished(snapshot.end()));
         return measured(database);
     }
 
     private Effect<DatabaseEvent, DatabaseState> onWaiting(Existing database, QuorumEvent.Waiting waiting) {
-        life.waiting = waiting.reason();
-        actor.log()
-                .warn(
-                        "generation={} {}",
-                        waiting.generation(),
-                        waiting.reason().orElse("commits go on: Safekeepers take WAL again"));
+        quorum.onWaiting(waiting);
         return runNow(() -> project(database));
     }
 
@@ -1304,7 +1285,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING -> boot.onFollowNow(database);
             case READY -> {
                 if (!handoff.asks()) {
-                    follow(database, database.writer().orElseThrow());
+                    quorum.followWriter(database, database.writer().orElseThrow());
                 }
             }
             case DELETING -> {
@@ -1319,8 +1300,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private ActorRef<PoolsCommand> pools(Existing database) {
         return life.pools.orElseGet(() -> {
             ActorRef<PoolsCommand> pools =
-                    actor.context().spawn(actor.services().pools().apply(poolsEvents), childName("pools"));
-            actor.context().watchWith(pools, new PoolsTerminated(pools));
+                    spawner.spawn("pools", actor.services().pools().apply(poolsEvents), PoolsTerminated::new);
             life.pools = Optional.of(pools);
             pools.tell(new PoolsCommand.Ended(lastEnded(database)));
             pools.tell(
@@ -1350,21 +1330,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING, READY, STOPPING -> database.generation() - 1;
             case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> database.generation();
         };
-    }
-
-    private ActorRef<QuorumCommand> quorum(Base base) {
-        return life.quorum.orElseGet(() -> {
-            ActorRef<QuorumCommand> quorum =
-                    actor.context().spawn(actor.services().quorum().apply(base.timeline()), childName("quorum"));
-            actor.context().watchWith(quorum, new QuorumTerminated(quorum));
-            life.quorum = Optional.of(quorum);
-            return quorum;
-        });
-    }
-
-    private String childName(String role) {
-        life.spawned++;
-        return role + "-" + life.spawned;
     }
 
     // ---- leases, description ------------------------------------------------------------------------------------
@@ -1526,28 +1491,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> step.then().accept((Existing) state));
     }
 
-    private final class OwnErrands implements Errands {
-        @Override
-        public <T> void ask(Supplier<CompletionStage<T>> port) {
-            requests.ask(port);
-        }
-
-        @Override
-        public void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command) {
-            Database.this.askQuorum(base, command, actor.timings().prepareTimeout());
-        }
-
-        @Override
-        public void progressed() {
-            requests.clearFailures();
-        }
-
-        @Override
-        public void retry(String what, String reason) {
-            requests.retry(what, reason);
-        }
-    }
-
     private final class BootWorld implements Boot.World {
 
         @Override
@@ -1589,7 +1532,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void prepare(Existing database, int generation) {
-            askPromises(database, generation);
+            quorum.prepare(database, generation);
         }
 
         @Override
@@ -1599,7 +1542,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void follow(Existing database, WriterAddress writer) {
-            Database.this.follow(database, writer);
+            quorum.followWriter(database, writer);
         }
 
         @Override
@@ -1678,13 +1621,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
     }
 
-    private void askPromises(Existing database, int generation) {
-        askQuorum(
-                database.made(),
-                replyTo -> new QuorumCommand.Prepare(generation, replyTo, quorumEvents),
-                actor.timings().prepareTimeout());
-    }
-
     private final class HandoffWorld implements Handoff.World {
 
         @Override
@@ -1722,7 +1658,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void prepare(Existing database, int generation) {
-            askPromises(database, generation);
+            quorum.prepare(database, generation);
         }
 
         @Override
@@ -1733,10 +1669,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         @Override
         public void follow(Existing database, int generation, WriterAddress writer) {
             tellPools(new PoolsCommand.WriterComing(generation, location(writer)));
-            askQuorum(
-                    database.made(),
-                    replyTo -> new QuorumCommand.Follow(generation, writer, replyTo, quorumEvents),
-                    actor.timings().bootDeadline());
+            quorum.followCandidate(database, writer);
         }
 
         @Override
@@ -1785,17 +1718,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- description --------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onDescribe(Describe describe) {
-        CompletionStage<Optional<Lsn>> end = life.quorum
-                .map(quorum -> AskPattern.<QuorumCommand, QuorumReply>ask(
-                                quorum,
-                                QuorumCommand.GetPositions::new,
-                                actor.timings().activityTimeout(),
-                                actor.context().getSystem().scheduler())
-                        .handle((reply, failure) -> reply instanceof QuorumReply.Positions positions
-                                        && !positions.quorum().equals(Lsn.ZERO)
-                                ? Optional.of(positions.quorum())
-                                : Optional.<Lsn>empty()))
-                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+        CompletionStage<Optional<Lsn>> end = quorum.position();
         actor.context()
                 .pipeToSelf(
                         activity()
@@ -1838,7 +1761,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.lastUsed,
                 life.connections,
                 life.wakeLater,
-                life.waiting.or(requests::lastFailure),
+                quorum.whyCommitsWait().or(requests::lastFailure),
                 life.decision);
         return live.view(database, actor.services().workerId(), actor.services().enforced());
     }
@@ -1901,10 +1824,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
             case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
         };
-    }
-
-    private void askQuorum(Base base, Function<ActorRef<QuorumReply>, QuorumCommand> command, Duration timeout) {
-        requests.ask(quorum(base), command, timeout);
     }
 
     private void inspectActivity(Function<Optional<PoolsEvent.Activity>, Command> inspected) {

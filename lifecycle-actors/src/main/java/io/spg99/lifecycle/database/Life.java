@@ -4,7 +4,6 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
-import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,9 +47,6 @@ final class Life {
     Optional<StopCause> stopLater = Optional.empty();
 
     Optional<ActorRef<PoolsCommand>> pools = Optional.empty();
-    Optional<ActorRef<QuorumCommand>> quorum = Optional.empty();
-    /** Why the writer's commits wait, as the quorum says; shown as {@code last_error} while they do. */
-    Optional<String> waiting = Optional.empty();
     /** Writers in a row that were lost soon after ready. */
     int shortLives;
 
@@ -65,8 +61,6 @@ final class Life {
 
     /** What the quorum has said last of the WAL. */
     Optional<QuorumEvent.Advanced> advanced = Optional.empty();
-    /** Makes the names of children unique. */
-    int spawned;
 
     Life(Duration watched) {
         load = new LoadWatch(watched);
@@ -83,9 +77,5 @@ final class Life {
 
     void tellPools(PoolsCommand command) {
         pools.ifPresent(there -> there.tell(command));
-    }
-
-    void tellQuorum(QuorumCommand command) {
-        quorum.ifPresent(there -> there.tell(command));
     }
 }

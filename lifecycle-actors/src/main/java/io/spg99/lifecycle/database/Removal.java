@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 
 /** Part of the Database actor: removes what a database has, once it has no writer. Where it stands is not persisted: a next life repeats all of it. */
@@ -14,33 +13,32 @@ final class Removal {
         CATALOG
     }
 
-    private final Errands errands;
+    private final RetryingRequests requests;
+    private final QuorumChild quorum;
     private final DatabaseServices services;
     private Part part = Part.SAFEKEEPERS;
 
-    Removal(Errands errands, DatabaseServices services) {
-        this.errands = errands;
+    Removal(RetryingRequests requests, QuorumChild quorum, DatabaseServices services) {
+        this.requests = requests;
+        this.quorum = quorum;
         this.services = services;
     }
 
     /** Removes the first part that is still there. */
     void goOn(Existing database) {
         switch (part) {
-            case SAFEKEEPERS ->
-                database.begin()
-                        .ifPresentOrElse(
-                                base -> errands.askQuorum(base, QuorumCommand.Delete::new), () -> next(database));
+            case SAFEKEEPERS -> database.begin().ifPresentOrElse(quorum::delete, () -> next(database));
             case OBJECTS ->
-                errands.ask(() -> services.timelines().delete(database.spec().timeline()));
+                requests.ask(() -> services.timelines().delete(database.spec().timeline()));
             case CATALOG ->
-                errands.ask(() -> services.catalog().remove(database.spec().databaseId()));
+                requests.ask(() -> services.catalog().remove(database.spec().databaseId()));
         }
     }
 
     /** @return true if nothing is left; else it goes on by itself */
     boolean onAnswered(Existing database, Outcome<?> outcome) {
         if (!(outcome instanceof Outcome.Ok<?> ok) || ok.value() instanceof QuorumReply.Unavailable) {
-            errands.retry("deletion", Outcome.why(outcome));
+            requests.retry("deletion", Outcome.why(outcome));
             return false;
         }
         if (part == Part.CATALOG) {
@@ -51,7 +49,7 @@ final class Removal {
     }
 
     private void next(Existing database) {
-        errands.progressed();
+        requests.clearFailures();
         part = part == Part.SAFEKEEPERS ? Part.OBJECTS : Part.CATALOG;
         goOn(database);
     }

@@ -1,0 +1,139 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.database.Database.FromQuorum;
+import io.spg99.lifecycle.database.Database.QuorumTerminated;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+
+/**
+ * The WAL quorum child of a Database actor. It is spawned by the first request to it. The answer to a request arrives
+ * through {@link RetryingRequests}.
+ */
+final class QuorumChild {
+
+    private final DatabaseContext actor;
+    private final ChildSpawner spawner;
+    private final RetryingRequests requests;
+    private final ActorRef<QuorumEvent> events;
+
+    private Optional<ActorRef<QuorumCommand>> child = Optional.empty();
+
+    /** Why the writer's commits wait, as the quorum reports it. Users see it as {@code last_error} while they do. */
+    private Optional<String> whyCommitsWait = Optional.empty();
+
+    QuorumChild(DatabaseContext actor, ChildSpawner spawner, RetryingRequests requests) {
+        this.actor = actor;
+        this.spawner = spawner;
+        this.requests = requests;
+        this.events = actor.context().messageAdapter(QuorumEvent.class, FromQuorum::new);
+    }
+
+    /** Asks the Safekeepers to create the timeline. */
+    void create(Base base) {
+        requests.ask(
+                spawnIfAbsent(base), QuorumCommand.Create::new, actor.timings().prepareTimeout());
+    }
+
+    /** Asks the Safekeepers to delete the timeline. */
+    void delete(Base base) {
+        requests.ask(
+                spawnIfAbsent(base), QuorumCommand.Delete::new, actor.timings().prepareTimeout());
+    }
+
+    /** Asks the Safekeepers for their promises to {@code generation}. */
+    void prepare(Existing database, int generation) {
+        requests.ask(
+                spawnIfAbsent(database.made()),
+                replyTo -> new QuorumCommand.Prepare(generation, replyTo, events),
+                actor.timings().prepareTimeout());
+    }
+
+    /** Asks the Safekeepers to follow the writer. The timeout is long enough that the boot deadline comes first. */
+    void followWriter(Existing database, WriterAddress writer) {
+        follow(
+                database,
+                database.generation(),
+                writer,
+                actor.timings().bootDeadline().multipliedBy(2));
+    }
+
+    /** Asks the Safekeepers to follow the candidate of a handoff. */
+    void followCandidate(Existing database, WriterAddress candidate) {
+        follow(
+                database,
+                database.scaling().candidate(),
+                candidate,
+                actor.timings().bootDeadline());
+    }
+
+    private void follow(Existing database, int generation, WriterAddress writer, Duration timeout) {
+        requests.ask(
+                spawnIfAbsent(database.made()),
+                replyTo -> new QuorumCommand.Follow(generation, writer, replyTo, events),
+                timeout);
+    }
+
+    /** Does nothing if there is no child. */
+    void tell(QuorumCommand command) {
+        child.ifPresent(quorum -> quorum.tell(command));
+    }
+
+    /** Asks for the quorum position. The result is empty if there is no child, answer or position. It never fails. */
+    CompletionStage<Optional<Lsn>> position() {
+        return child.map(quorum -> AskPattern.<QuorumCommand, QuorumReply>ask(
+                                quorum,
+                                QuorumCommand.GetPositions::new,
+                                actor.timings().activityTimeout(),
+                                actor.context().getSystem().scheduler())
+                        .handle((reply, failure) -> reply instanceof QuorumReply.Positions positions
+                                        && !positions.quorum().equals(Lsn.ZERO)
+                                ? Optional.of(positions.quorum())
+                                : Optional.<Lsn>empty()))
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    void onWaiting(QuorumEvent.Waiting waiting) {
+        whyCommitsWait = waiting.reason();
+        actor.log()
+                .warn(
+                        "generation={} {}",
+                        waiting.generation(),
+                        waiting.reason().orElse("commits go on: Safekeepers take WAL again"));
+    }
+
+    Optional<String> whyCommitsWait() {
+        return whyCommitsWait;
+    }
+
+    /** Returns true if {@code dead} was the current child, and then starts {@link Timer#RESPAWN_QUORUM}. */
+    boolean onTerminated(ActorRef<QuorumCommand> dead) {
+        if (child.filter(dead::equals).isEmpty()) {
+            return false;
+        }
+        actor.log().error("quorum died: spawned again in {}", ChildSpawner.RESPAWN_AFTER);
+        child = Optional.empty();
+        whyCommitsWait = Optional.empty();
+        actor.timers().start(Timer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);
+        return true;
+    }
+
+    private ActorRef<QuorumCommand> spawnIfAbsent(Base base) {
+        if (child.isEmpty()) {
+            child = Optional.of(
+                    spawner.spawn("quorum", actor.services().quorum().apply(base.timeline()), QuorumTerminated::new));
+        }
+        return child.get();
+    }
+}

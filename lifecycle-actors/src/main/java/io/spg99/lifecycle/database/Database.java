@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
@@ -19,7 +18,6 @@ import io.spg99.lifecycle.database.DatabaseState.Absent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
 import io.spg99.lifecycle.database.DatabaseTimers.Timer;
-import io.spg99.lifecycle.database.Life.Child;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
@@ -52,7 +50,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -182,7 +179,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** @param clients that wait for a server connection */
     private record Queue(int clients) implements Command {}
 
-    private record FromGeneration(GenerationEvent event) implements Command {}
+    record FromGeneration(GenerationEvent event) implements Command {}
 
     record FromQuorum(QuorumEvent event) implements Command {}
 
@@ -197,7 +194,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     record HandoffElapsed(Handoff.Timer timer) implements Command {}
 
-    private record GenerationTerminated(int generation) implements Command {}
+    record GenerationTerminated(int generation) implements Command {}
 
     private record PoolsTerminated(ActorRef<PoolsCommand> dead) implements Command {}
 
@@ -224,7 +221,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final ActorRef<ClusterSharding.ShardCommand> shard;
     private final DatabaseContext actor;
     private final JournalChoice journal;
-    private final ActorRef<GenerationEvent> generationEvents;
     private final ActorRef<PoolsEvent> poolsEvents;
     private final ActorRef<PageserverReply> pageserverReplies;
     private final ActorRef<FreezeEvent> freezeEvents;
@@ -233,6 +229,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private RetryingRequests requests;
     private ChildSpawner spawner;
     private QuorumChild quorum;
+    private Computes computes;
     private StatementMonitor statements;
     private Handoff handoff;
     private Boot boot;
@@ -292,7 +289,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
-        this.generationEvents = context.messageAdapter(GenerationEvent.class, FromGeneration::new);
         this.poolsEvents = context.messageAdapter(PoolsEvent.class, Database::fromPools);
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
         this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
@@ -306,6 +302,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         requests = new RetryingRequests(actor);
         spawner = new ChildSpawner(actor.context());
         quorum = new QuorumChild(actor, spawner, requests);
+        computes = new Computes(actor, spawner);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
@@ -533,29 +530,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return perform(database, boot.start(database, "somebody waits"));
     }
 
-    /** @param writer of a candidate: the generation that it is to follow */
-    private Child spawnGeneration(Existing database, int generation, OptionalInt writer, int failures) {
-        DatabaseSpec spec = database.spec();
-        Base base = database.made();
-        GenerationSpec start = new GenerationSpec(
-                actor.id(),
-                spec.name(),
-                spec.roleName(),
-                base.image(),
-                base.timeline(),
-                generation,
-                database.configured(),
-                actor.services().profiles().apply(database.chosenProfile()),
-                writer,
-                failures,
-                boot.wantedSince());
-        ActorRef<GenerationCommand> ref = spawner.spawn(
-                "generation-" + generation,
-                actor.services().generation().apply(start, generationEvents),
-                dead -> new GenerationTerminated(generation));
-        return new Child(generation, ref);
-    }
-
     private Effect<DatabaseEvent, DatabaseState> onGeneration(Existing database, GenerationEvent event) {
         if (event instanceof GenerationEvent.Logged logged) {
             return runNow(
@@ -564,10 +538,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (event instanceof GenerationEvent.Executed executed) {
             return runNow(() -> statements.save(executed.statements())); // the same
         }
-        if (is(life.candidate, event.generation())) {
+        if (computes.isCandidate(event.generation())) {
             return onCandidate(database, event);
         }
-        if (!is(life.child, event.generation())) {
+        if (!computes.isWriter(event.generation())) {
             return ignoreStale(event);
         }
         if (boot.isEarly(event)) {
@@ -592,15 +566,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** Whoever has changed one waits for the answer, whatever it is. */
     private Effect<DatabaseEvent, DatabaseState> onLogins(Existing database, GenerationEvent.Logins logins) {
-        Optional<Child> from = life.child;
+        Optional<ActorRef<GenerationCommand>> from = computes.writerRef();
         Outcome.attempt(() -> actor.services().catalog().logins(database.spec().databaseId(), logins.logins()))
                 .whenComplete((done, failure) ->
-                        from.ifPresent(child -> child.ref().tell(GenerationCommand.LoginsKnown.INSTANCE)));
+                        from.ifPresent(writer -> writer.tell(GenerationCommand.LoginsKnown.INSTANCE)));
         return Effect().none();
-    }
-
-    private static boolean is(Optional<Child> child, int generation) {
-        return child.filter(one -> one.generation() == generation).isPresent();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onCandidate(Existing database, GenerationEvent event) {
@@ -622,7 +592,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> onCandidateEnded(Existing database, String reason) {
-        life.candidate = Optional.empty();
+        computes.onCandidateEnded();
         return take(database, handoff.onCandidateEnded(database, reason));
     }
 
@@ -639,13 +609,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         pools.tell(new PoolsCommand.SetServerConnections(
                 actor.services().profiles().apply(profile).serverConnections()));
         pools.tell(new PoolsCommand.WriterReady(generation, location(writer)));
-    }
-
-    private void kill() {
-        life.child.ifPresent(child -> {
-            child.ref().tell(GenerationCommand.Kill.INSTANCE);
-            actor.timers().start(Timer.KILL_DEADLINE, actor.timings().killDeadline());
-        });
     }
 
     private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
@@ -720,7 +683,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onStopDeadline(Existing database) {
         return switch (database.lifecycle()) {
-            case STOPPING -> runNow(this::kill);
+            case STOPPING -> runNow(computes::killWriter);
             case BOOTING ->
                 life.stopLater.isPresent()
                         ? cancelBoot(database, life.stopLater.get())
@@ -765,7 +728,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     life.interrupted = false;
                     life.stopLater = Optional.empty();
                     life.tellPools(new PoolsCommand.WriterGone(reasonFor(cause)));
-                    life.tellChild(GenerationCommand.Stop.INSTANCE);
+                    computes.tellWriter(GenerationCommand.Stop.INSTANCE);
                     startStopDeadline(cause);
                 });
     }
@@ -787,19 +750,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         actor.timers().cancel(Timer.RETRY);
         StoppingStarted stopping = new StoppingStarted(database.generation(), cause, actor.now());
-        if (life.child.isPresent()) {
+        if (computes.hasWriter()) {
             return persist(database, "start cancelled: cause=" + cause, stopping)
-                    .thenRun(this::kill);
+                    .thenRun(computes::killWriter);
         }
         return persist(database, "start cancelled: cause=" + cause, stopping, ended(database, true, "start cancelled"))
                 .thenRun((DatabaseState state) -> asleep());
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationTerminated(Existing database, GenerationTerminated dead) {
-        if (is(life.candidate, dead.generation())) {
+        if (computes.isCandidate(dead.generation())) {
             return onCandidateEnded(database, "its actor stopped unexpectedly");
         }
-        if (life.child.filter(child -> child.generation() == dead.generation()).isEmpty()) {
+        if (!computes.isWriter(dead.generation())) {
             return Effect().none(); // it said Ended before: the usual case
         }
         return onEnded(
@@ -808,7 +771,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> onEnded(Existing database, GenerationEvent.Ended ended) {
-        life.child = Optional.empty();
+        computes.onWriterEnded();
         statements.onWriterEnded();
         actor.timers().cancel(Timer.STOP_DEADLINE);
         actor.timers().cancel(Timer.KILL_DEADLINE);
@@ -829,15 +792,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPING_OLD -> take(database, handoff.onWriterEnded(database));
             case STARTING_NEW -> ignoreStale(ended);
             case STEADY, PREPARING, FREEZING, DRAINING, SWITCHING, COOLDOWN, FAILED ->
-                lost(database, life.killReason.orElse(ended.reason()));
+                lost(database, computes.killReason().orElse(ended.reason()));
         };
     }
 
     /** Asks who holds leases before those are revoked: if anybody does, the next generation is started at once. */
     private Effect<DatabaseEvent, DatabaseState> lost(Existing database, String reason) {
-        boolean shortLife = life.readySince
-                .filter(since -> since.plus(actor.timings().shortLife()).isAfter(actor.now()))
-                .isPresent();
+        boolean shortLife = computes.becameReadyWithin(actor.timings().shortLife());
         life.shortLives = shortLife ? life.shortLives + 1 : 0;
         life.interrupted = true;
         handoff.over();
@@ -868,19 +829,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (boot.goesOn(database, demand)) {
             return Effect().none();
         }
-        abandonChild();
+        computes.abandonWriter();
         boot.forget();
         return persist(
                         database,
                         "nobody waits any longer",
                         ended(database, false, requests.lastFailure().orElse("the quorum could not be reached")))
                 .thenRun((DatabaseState state) -> asleep());
-    }
-
-    /** A compute that prepared in vain goes; nobody waits for its end, for its number is not used again. */
-    private void abandonChild() {
-        life.tellChild(GenerationCommand.Kill.INSTANCE);
-        life.child = Optional.empty();
     }
 
     /** The pools are there but did not say. */
@@ -899,7 +854,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** There is no writer now and nothing is being done about it: wake, leave, or wait for what comes. */
     private void asleep() {
-        life.readySince = Optional.empty();
+        computes.clearReady();
         life.stopLater = Optional.empty();
         requests.clearFailures();
         if (life.leaving) {
@@ -1013,8 +968,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         pools.tell(refusal());
                     });
                     replyTo.tell(accepted((Existing) state));
-                    if (life.child.isPresent()) {
-                        kill();
+                    if (computes.hasWriter()) {
+                        computes.killWriter();
                     } else {
                         removal.goOn((Existing) state);
                     }
@@ -1106,8 +1061,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 database.lifecycle() == Lifecycle.BOOTING ? perform(database, boot.onDeadline()) : ignoreStale(timer);
             case FOLLOW -> runNow(() -> boot.onFollowNow(database));
             case STOP_DEADLINE -> onStopDeadline(database);
-            case KILL_DEADLINE ->
-                runNow(() -> life.child.ifPresent(child -> actor.context().stop(child.ref())));
+            case KILL_DEADLINE -> runNow(computes::onKillDeadline);
             case LEAVE_DRAINED ->
                 life.leaving && database.lifecycle() == Lifecycle.READY
                         ? stopWriter(database, StopCause.MOVING)
@@ -1170,7 +1124,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
             return ignoreStale(outcome);
         }
-        return runNow(() -> killWriter("its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
+        return runNow(() -> computes.killReadyWriter(
+                "its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onQuorum(Existing database, QuorumEvent event) {
@@ -1244,7 +1199,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         life.measures = life.measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
         quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
-        life.tellChild(new GenerationCommand.SnapshotPublished(snapshot.end()));
+        computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
         return measured(database);
     }
 
@@ -1267,15 +1222,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 boot.attempt() instanceof Boot.Attempt.Starting
                         ? runNow(() -> boot.kill(unfollowable.reason()))
                         : ignoreStale(unfollowable);
-            case READY -> runNow(() -> killWriter(unfollowable.reason()));
+            case READY -> runNow(() -> computes.killReadyWriter(unfollowable.reason()));
             case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(unfollowable);
         };
-    }
-
-    private void killWriter(String reason) {
-        actor.log().warn("writer killed: {}", reason);
-        life.killReason = Optional.of(reason);
-        kill();
     }
 
     /** What the dead quorum was doing is asked of a new one. */
@@ -1289,7 +1238,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 }
             }
             case DELETING -> {
-                if (life.child.isEmpty()) {
+                if (!computes.hasWriter()) {
                     removal.goOn(database);
                 }
             }
@@ -1336,7 +1285,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onLease(Existing database, LeaseCommand command) {
         if (meter.lease(command, actor.now())) {
-            life.tellChild(GenerationCommand.Attend.INSTANCE);
+            computes.tellWriter(GenerationCommand.Attend.INSTANCE);
         }
         switch (command) {
             case LeaseCommand.Acquire acquire -> {
@@ -1363,7 +1312,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 }
                 pools(database).tell(new PoolsCommand.FromGateway(renew));
             }
-            case LeaseCommand.Unanswered unanswered -> life.tellChild(GenerationCommand.Look.INSTANCE);
+            case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
             case LeaseCommand.Draining draining -> life.tellPools(new PoolsCommand.FromGateway(draining));
             case LeaseCommand.Release release -> life.tellPools(new PoolsCommand.FromGateway(release));
         }
@@ -1446,7 +1395,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.measures.or(database.measures()).storedBytes(),
                 actor.now());
         if (ask) {
-            life.tellChild(GenerationCommand.Measure.INSTANCE);
+            computes.tellWriter(GenerationCommand.Measure.INSTANCE);
         }
     }
 
@@ -1474,8 +1423,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return switch (step) {
             case Step.Lost lost -> {
-                life.tellChild(GenerationCommand.Kill.INSTANCE);
-                life.child = Optional.empty();
+                computes.abandonWriter();
                 yield lost(database, "handoff: " + lost.reason());
             }
             case Step.Go go -> perform(database, go);
@@ -1503,31 +1451,27 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void spawn(Existing database, int generation) {
-            if (life.child.isEmpty()) {
-                life.child =
-                        Optional.of(spawnGeneration(database, generation, OptionalInt.empty(), database.failures()));
-                life.killReason = Optional.empty();
-            }
+            computes.spawnWriterIfAbsent(database, generation, boot.wantedSince());
         }
 
         @Override
         public void tellCompute(GenerationCommand command) {
-            life.tellChild(command);
+            computes.tellWriter(command);
         }
 
         @Override
         public void hearAgain(GenerationEvent event) {
-            generationEvents.tell(event);
+            computes.redeliver(event);
         }
 
         @Override
         public void abandon() {
-            abandonChild();
+            computes.abandonWriter();
         }
 
         @Override
         public void kill() {
-            Database.this.kill();
+            computes.killWriter();
         }
 
         @Override
@@ -1598,7 +1542,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void ready(Existing database, Optional<ColdStarts.Wake> wake) {
-            life.readySince = Optional.of(actor.now());
+            computes.markReady();
             handoff.over();
             actor.tellSelf(Proceed.INSTANCE);
             life.advanced.ifPresent(advanced -> tellPageserver(database, advanced));
@@ -1625,24 +1569,22 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void spawnCandidate(Existing database, int generation, int failures) {
-            life.candidate =
-                    Optional.of(spawnGeneration(database, generation, OptionalInt.of(database.generation()), failures));
+            computes.spawnCandidate(database, generation, failures);
         }
 
         @Override
         public void dropCandidate() {
-            life.tellCandidate(GenerationCommand.Kill.INSTANCE);
-            life.candidate = Optional.empty();
+            computes.abandonCandidate();
         }
 
         @Override
         public void tellCandidate(GenerationCommand command) {
-            life.tellCandidate(command);
+            computes.tellCandidate(command);
         }
 
         @Override
         public void tellWriter(GenerationCommand command) {
-            life.tellChild(command);
+            computes.tellWriter(command);
         }
 
         @Override
@@ -1683,10 +1625,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void switched(Existing database) {
-            life.child = life.candidate;
-            life.candidate = Optional.empty();
-            life.killReason = Optional.empty();
-            life.readySince = Optional.of(actor.now());
+            computes.promoteCandidate();
         }
 
         @Override
@@ -1739,15 +1678,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- statements ---------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onLook(Existing database, Look look) {
-        Optional<Child> writer = life.child.filter(child -> database.lifecycle() == Lifecycle.READY);
-        if (writer.isEmpty()) {
+        if (!computes.hasWriter() || database.lifecycle() != Lifecycle.READY) {
             return runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
         }
         statements.await(look);
-        writer.get()
-                .ref()
-                .tell(new GenerationCommand.LookAtStatements(
-                        look.cancel().stream().toList()));
+        computes.tellWriter(
+                new GenerationCommand.LookAtStatements(look.cancel().stream().toList()));
         return Effect().none();
     }
 

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
@@ -12,8 +11,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** All that is forgotten when a Database actor stops. Begins anew with each recovery. */
 final class Life {
-
-    record Child(int generation, ActorRef<GenerationCommand> ref) {}
 
     /** What was left from the life before is cleaned up; until then everything else is stashed. */
     boolean settled;
@@ -31,18 +28,12 @@ final class Life {
     /** Measures of a running database are to be written when the catalog has answered. */
     boolean measuresDue;
 
-    /** Why the writer, which was ready, is being killed. */
-    Optional<String> killReason = Optional.empty();
-
-    Optional<Child> child = Optional.empty();
     final LoadWatch load;
     /** Clients that wait for a server connection, as last heard. */
     int queue;
 
     /** Why the autoscaler did what it did last. */
     Optional<String> decision = Optional.empty();
-    /** Beside the child, during a handoff. */
-    Optional<Child> candidate = Optional.empty();
     /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
     Optional<StopCause> stopLater = Optional.empty();
 
@@ -50,7 +41,6 @@ final class Life {
     /** Writers in a row that were lost soon after ready. */
     int shortLives;
 
-    Optional<Instant> readySince = Optional.empty();
     /** When a Gateway last asked for the writer or reported connections. */
     Optional<Instant> lastUsed = Optional.empty();
     /** As last heard from pools and quorum. */
@@ -64,15 +54,6 @@ final class Life {
 
     Life(Duration watched) {
         load = new LoadWatch(watched);
-    }
-
-    /** If there is one, as for the others. */
-    void tellChild(GenerationCommand command) {
-        child.ifPresent(one -> one.ref().tell(command));
-    }
-
-    void tellCandidate(GenerationCommand command) {
-        candidate.ifPresent(one -> one.ref().tell(command));
     }
 
     void tellPools(PoolsCommand command) {

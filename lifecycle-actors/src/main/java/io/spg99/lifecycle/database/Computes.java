@@ -1,0 +1,192 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.lifecycle.database.Database.FromGeneration;
+import io.spg99.lifecycle.database.Database.GenerationTerminated;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The generation children of a Database actor: the writer, and during a handoff the candidate that will replace it. A
+ * command for a child that does not exist is dropped.
+ */
+final class Computes {
+
+    private record Child(int generation, ActorRef<GenerationCommand> ref) {}
+
+    private final DatabaseContext actor;
+    private final ChildSpawner spawner;
+    private final ActorRef<GenerationEvent> events;
+
+    /** The generation that is starting, serving or stopping. */
+    private Optional<Child> writer = Optional.empty();
+
+    private Optional<Child> candidate = Optional.empty();
+
+    /** When the writer became ready. */
+    private Optional<Instant> readySince = Optional.empty();
+
+    /** Why a writer that was ready is being killed. */
+    private Optional<String> killReason = Optional.empty();
+
+    Computes(DatabaseContext actor, ChildSpawner spawner) {
+        this.actor = actor;
+        this.spawner = spawner;
+        this.events = actor.context().messageAdapter(GenerationEvent.class, FromGeneration::new);
+    }
+
+    // ---- the writer ---------------------------------------------------------------------------------------------
+
+    /** @param wantedSince since when a client has been waiting for the writer */
+    void spawnWriterIfAbsent(Existing database, int generation, Optional<Instant> wantedSince) {
+        if (writer.isEmpty()) {
+            writer = Optional.of(spawn(database, generation, OptionalInt.empty(), database.failures(), wantedSince));
+            killReason = Optional.empty();
+        }
+    }
+
+    boolean hasWriter() {
+        return writer.isPresent();
+    }
+
+    boolean isWriter(int generation) {
+        return is(writer, generation);
+    }
+
+    /** Returns the writer's actor, for a callback on another thread. */
+    Optional<ActorRef<GenerationCommand>> writerRef() {
+        return writer.map(Child::ref);
+    }
+
+    void tellWriter(GenerationCommand command) {
+        writer.ifPresent(child -> child.ref().tell(command));
+    }
+
+    /** Kills the writer. It remains the writer until it has ended. */
+    void killWriter() {
+        writer.ifPresent(child -> {
+            child.ref().tell(GenerationCommand.Kill.INSTANCE);
+            actor.timers().start(Timer.KILL_DEADLINE, actor.timings().killDeadline());
+        });
+    }
+
+    /** Kills a writer that was ready, and keeps the reason for the event that records its end. */
+    void killReadyWriter(String reason) {
+        actor.log().warn("writer killed: {}", reason);
+        killReason = Optional.of(reason);
+        killWriter();
+    }
+
+    Optional<String> killReason() {
+        return killReason;
+    }
+
+    /** Stops the actor of a writer that was killed and has not ended. */
+    void onKillDeadline() {
+        writer.ifPresent(child -> actor.context().stop(child.ref()));
+    }
+
+    /** Kills the writer and forgets it. Its end need not be awaited, because its number is never used again. */
+    void abandonWriter() {
+        tellWriter(GenerationCommand.Kill.INSTANCE);
+        writer = Optional.empty();
+    }
+
+    void onWriterEnded() {
+        writer = Optional.empty();
+    }
+
+    void markReady() {
+        readySince = Optional.of(actor.now());
+    }
+
+    void clearReady() {
+        readySince = Optional.empty();
+    }
+
+    boolean becameReadyWithin(Duration period) {
+        return readySince
+                .filter(since -> since.plus(period).isAfter(actor.now()))
+                .isPresent();
+    }
+
+    /** Puts an event of a child into the actor's mailbox again. */
+    void redeliver(GenerationEvent event) {
+        events.tell(event);
+    }
+
+    // ---- the candidate ------------------------------------------------------------------------------------------
+
+    /**
+     * Spawns a standby of the current writer. No client waits for its start, because that writer still serves.
+     *
+     * @param failures the number of candidates that have failed before this one
+     */
+    void spawnCandidate(Existing database, int generation, int failures) {
+        candidate = Optional.of(
+                spawn(database, generation, OptionalInt.of(database.generation()), failures, Optional.empty()));
+    }
+
+    boolean isCandidate(int generation) {
+        return is(candidate, generation);
+    }
+
+    void tellCandidate(GenerationCommand command) {
+        candidate.ifPresent(child -> child.ref().tell(command));
+    }
+
+    /** Kills the candidate and forgets it, without waiting for its end. */
+    void abandonCandidate() {
+        tellCandidate(GenerationCommand.Kill.INSTANCE);
+        candidate = Optional.empty();
+    }
+
+    void onCandidateEnded() {
+        candidate = Optional.empty();
+    }
+
+    /** Makes the candidate the writer. */
+    void promoteCandidate() {
+        writer = candidate;
+        candidate = Optional.empty();
+        killReason = Optional.empty();
+        markReady();
+    }
+
+    /** @param follows for a candidate, the generation of the writer that it follows */
+    private Child spawn(
+            Existing database, int generation, OptionalInt follows, int failures, Optional<Instant> wantedSince) {
+        DatabaseSpec spec = database.spec();
+        Base base = database.made();
+        GenerationSpec start = new GenerationSpec(
+                actor.id(),
+                spec.name(),
+                spec.roleName(),
+                base.image(),
+                base.timeline(),
+                generation,
+                database.configured(),
+                actor.services().profiles().apply(database.chosenProfile()),
+                follows,
+                failures,
+                wantedSince);
+        ActorRef<GenerationCommand> ref = spawner.spawn(
+                "generation-" + generation,
+                actor.services().generation().apply(start, events),
+                dead -> new GenerationTerminated(generation));
+        return new Child(generation, ref);
+    }
+
+    private static boolean is(Optional<Child> child, int generation) {
+        return child.filter(present -> present.generation() == generation).isPresent();
+    }
+}

@@ -6,7 +6,6 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -43,7 +42,6 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,15 +49,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
@@ -170,14 +165,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     /** Somebody wants a writer. */
-    private enum Wake implements Command {
+    enum Wake implements Command {
         INSTANCE
     }
 
-    private record Idle(int generation) implements Command {}
+    record Idle(int generation) implements Command {}
 
     /** @param clients that wait for a server connection */
-    private record Queue(int clients) implements Command {}
+    record Queue(int clients) implements Command {}
 
     record FromGeneration(GenerationEvent event) implements Command {}
 
@@ -185,7 +180,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record FromPageserver(PageserverReply reply) implements Command {}
 
-    private record FromFreeze(FreezeEvent event) implements Command {}
+    record FromFreeze(FreezeEvent event) implements Command {}
 
     /** The handoff has another step to take. */
     private enum Proceed implements Command {
@@ -196,7 +191,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     record GenerationTerminated(int generation) implements Command {}
 
-    private record PoolsTerminated(ActorRef<PoolsCommand> dead) implements Command {}
+    record PoolsTerminated(ActorRef<PoolsCommand> dead) implements Command {}
 
     record QuorumTerminated(ActorRef<QuorumCommand> dead) implements Command {}
 
@@ -214,22 +209,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** What the pools said about demand just after {@code generation} was lost, or while no quorum could be reached. */
     private record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements Command {}
 
-    private record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
+    record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
 
     record Elapsed(Timer timer) implements Command {}
 
     private final ActorRef<ClusterSharding.ShardCommand> shard;
     private final DatabaseContext actor;
     private final JournalChoice journal;
-    private final ActorRef<PoolsEvent> poolsEvents;
     private final ActorRef<PageserverReply> pageserverReplies;
-    private final ActorRef<FreezeEvent> freezeEvents;
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
     private RetryingRequests requests;
-    private ChildSpawner spawner;
     private QuorumChild quorum;
     private Computes computes;
+    private PoolsChild pools;
     private StatementMonitor statements;
     private Handoff handoff;
     private Boot boot;
@@ -289,9 +282,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
-        this.poolsEvents = context.messageAdapter(PoolsEvent.class, Database::fromPools);
         this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
-        this.freezeEvents = context.messageAdapter(FreezeEvent.class, FromFreeze::new);
 
         this.stateChanges = new StateChangePublisher(id, services.catalog(), services.clock(), actor.log()::info);
         makeParts();
@@ -300,9 +291,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void makeParts() {
         life = new Life(actor.services().autoscaler().downAfter());
         requests = new RetryingRequests(actor);
-        spawner = new ChildSpawner(actor.context());
+        ChildSpawner spawner = new ChildSpawner(actor.context());
         quorum = new QuorumChild(actor, spawner, requests);
         computes = new Computes(actor, spawner);
+        pools = new PoolsChild(actor, spawner, () -> boot.accepting());
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
@@ -311,15 +303,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
-    }
-
-    private static Command fromPools(PoolsEvent event) {
-        return switch (event) {
-            case PoolsEvent.Demand demand -> Wake.INSTANCE;
-            case PoolsEvent.Idle idle -> new Idle(idle.generation());
-            case PoolsEvent.Queue queue -> new Queue(queue.clients());
-            case PoolsEvent.Activity activity -> new PassivationInspected(Optional.of(activity));
-        };
     }
 
     @Override
@@ -445,7 +428,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> take(database, handoff.onTimer(database, elapsed.timer()));
             case GenerationTerminated dead -> onGenerationTerminated(database, dead);
-            case PoolsTerminated dead -> onPoolsTerminated(dead);
+            case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
             case QuorumTerminated dead -> onQuorumTerminated(database, dead);
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> onProjected(database, projected);
@@ -490,7 +473,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (database.lifecycle()) {
             case STOPPED, ERROR ->
                 perform(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
-                    life.tellPools(PoolsCommand.Admit.INSTANCE);
+                    pools.tell(PoolsCommand.Admit.INSTANCE);
                     start.replyTo().tell(accepted((Existing) state));
                 });
             case STOPPING -> {
@@ -596,21 +579,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return take(database, handoff.onCandidateEnded(database, reason));
     }
 
-    private static WriterLocation location(WriterAddress writer) {
-        return new WriterLocation(writer.host(), writer.port(), writer.socket().map(Path::toString));
-    }
-
-    private void tellPoolsOfWriter(Existing database, WriterAddress writer) {
-        tellPoolsOfWriter(database, database.generation(), database.runningProfile(), writer);
-    }
-
-    private void tellPoolsOfWriter(Existing database, int generation, Profile profile, WriterAddress writer) {
-        ActorRef<PoolsCommand> pools = pools(database);
-        pools.tell(new PoolsCommand.SetServerConnections(
-                actor.services().profiles().apply(profile).serverConnections()));
-        pools.tell(new PoolsCommand.WriterReady(generation, location(writer)));
-    }
-
     private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
         return life.stopLater.isPresent()
                 ? cancelBoot(database, life.stopLater.get())
@@ -618,12 +586,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void enterError(Existing database) {
-        pools(database)
-                .tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
-                        "58000",
-                        "database \"" + database.spec().name() + "\" cannot be started",
-                        "Try again in " + actor.timings().errorPause().toSeconds()
-                                + " s. Its last_error in the API says why.")));
+        pools.refuseAfterFailedWake(database);
         actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
         asleep();
     }
@@ -646,7 +609,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 if (life.wakeLater) {
                     actor.timers().cancel(Timer.RETRY);
                     life.wakeLater = false;
-                    life.pools.ifPresent(pools -> refuseWaiting(database, pools));
+                    pools.refuseWaiting(database);
                 }
                 yield answer(stop.replyTo(), accepted(database));
             }
@@ -692,15 +655,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    /** Those who wait now are sent away (their demand was announced once and would be forgotten); later ones wake it. */
-    private static void refuseWaiting(Existing database, ActorRef<PoolsCommand> pools) {
-        pools.tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
-                "57P03",
-                "database \"" + database.spec().name() + "\" was stopped by request while it was starting",
-                "Connect again to start it.")));
-        pools.tell(PoolsCommand.Admit.INSTANCE);
-    }
-
     private Effect<DatabaseEvent, DatabaseState> onIdle(Existing database, Idle idle) {
         Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
         Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
@@ -727,7 +681,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     handoff.over();
                     life.interrupted = false;
                     life.stopLater = Optional.empty();
-                    life.tellPools(new PoolsCommand.WriterGone(reasonFor(cause)));
+                    pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
                     computes.tellWriter(GenerationCommand.Stop.INSTANCE);
                     startStopDeadline(cause);
                 });
@@ -738,12 +692,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> cancelBoot(Existing database, StopCause cause) {
-        life.pools.ifPresent(pools -> {
-            pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
-            if (cause == StopCause.REQUESTED) {
-                refuseWaiting(database, pools);
-            }
-        });
+
+        pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
+        if (cause == StopCause.REQUESTED) {
+            pools.refuseWaiting(database);
+        }
+
         boot.forget();
         life.wakeLater = false;
         requests.abandon();
@@ -804,22 +758,22 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         handoff.over();
         return persist(database, "writer lost: " + reason, ended(database, false, reason))
                 .thenRun((DatabaseState state) -> {
-                    inspectActivity(activity -> new DemandInspected(database.generation(), activity));
-                    life.tellPools(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+                    pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity));
+                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
                     asleep();
                 });
     }
 
     private Effect<DatabaseEvent, DatabaseState> onDemandInspected(Existing database, DemandInspected inspected) {
-        boolean demand = inspected.activity().filter(Database::inUse).isPresent();
+        boolean inUse = PoolsChild.isInUse(inspected.activity());
         if (inspected.generation() != database.generation()) {
             return ignoreStale(inspected);
         }
         return switch (database.lifecycle()) {
-            case STOPPED -> demand ? onWake(database) : runNow(() -> life.interrupted = false);
+            case STOPPED -> inUse ? onWake(database) : runNow(() -> life.interrupted = false);
             case BOOTING ->
                 boot.awaitsQuorum()
-                        ? retryOrGiveUp(database, demand || unknown(inspected.activity()))
+                        ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
                         : ignoreStale(inspected);
             case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(inspected);
         };
@@ -836,15 +790,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         "nobody waits any longer",
                         ended(database, false, requests.lastFailure().orElse("the quorum could not be reached")))
                 .thenRun((DatabaseState state) -> asleep());
-    }
-
-    /** The pools are there but did not say. */
-    private boolean unknown(Optional<PoolsEvent.Activity> activity) {
-        return activity.isEmpty() && life.pools.isPresent();
-    }
-
-    private static boolean inUse(PoolsEvent.Activity activity) {
-        return activity.leases() > 0 || activity.waiting() > 0 || activity.connections() > 0;
     }
 
     private GenerationEnded ended(Existing database, boolean orderly, String reason) {
@@ -890,12 +835,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * somebody's own would only be held up.
      */
     private Effect<DatabaseEvent, DatabaseState> drainOrStop(Existing database) {
-        if (life.pools.isEmpty() || database.spec().tunables().poolMode() == PoolMode.SESSION) {
+        if (!pools.exists() || database.spec().tunables().poolMode() == PoolMode.SESSION) {
             return stopWriter(database, StopCause.MOVING);
         }
         return runNow(() -> {
             Duration longest = LEAVE_DRAIN.plus(actor.timings().leaveDeadline());
-            life.tellPools(new PoolsCommand.Freeze(longest, freezeEvents));
+            pools.freeze(database, longest);
             actor.timers().start(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
         });
     }
@@ -933,7 +878,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (delete.force() || database.lifecycle() != Lifecycle.READY) {
             return startDeletion(database, delete.replyTo());
         }
-        return runNow(() -> inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
+        return runNow(() -> pools.inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onDeleteInspected(Existing database, DeleteInspected inspected) {
@@ -963,10 +908,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     forgetPlans();
                     handoff.over();
                     creation.answer(new DatabaseReply.Conflict("the database is being deleted"));
-                    life.pools.ifPresent(pools -> {
-                        pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
-                        pools.tell(refusal());
-                    });
+
+                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
+                    pools.refuseDuringDeletion();
+
                     replyTo.tell(accepted((Existing) state));
                     if (computes.hasWriter()) {
                         computes.killWriter();
@@ -983,11 +928,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         requests.abandon();
         List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
                 .forEach(actor.timers()::cancel);
-    }
-
-    private static PoolsCommand refusal() {
-        return new PoolsCommand.Refuse(
-                new LeaseEvent.Refused("57P03", "database is being deleted", "Use another database."));
     }
 
     private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
@@ -1037,8 +977,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
             return ignoreStale(inspected);
         }
-        if (unknown(inspected.activity())
-                || inspected.activity().filter(Database::inUse).isPresent()) {
+        if (pools.mayBeInUse(inspected.activity())) {
             actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
         } else {
             passivate();
@@ -1067,13 +1006,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? stopWriter(database, StopCause.MOVING)
                         : ignoreStale(timer);
             case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : ignoreStale(timer);
-            case ERROR_PAUSE -> runNow(() -> life.tellPools(PoolsCommand.Admit.INSTANCE));
-            case PASSIVATE -> runNow(() -> inspectActivity(PassivationInspected::new));
-            case RESPAWN_POOLS ->
-                database.lifecycle() == Lifecycle.READY
-                                && !database.scaleState().pastTheWriter()
-                        ? runNow(() -> pools(database))
-                        : ignoreStale(timer);
+            case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
+            case PASSIVATE -> runNow(() -> pools.inspectActivity(PassivationInspected::new));
+            case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> askQuorumAgain(database));
             case TELL_WAKE -> runNow(() -> tellCatalog(database));
             case PROJECT -> runNow(() -> project(database));
@@ -1090,20 +1025,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         : ignoreStale(Timer.RETRY);
             case BOOTING ->
                 boot.awaitsQuorum()
-                        ? runNow(
-                                () -> inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
+                        ? runNow(() ->
+                                pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
                         : perform(database, boot.onRetry(database));
             case ABSENT, READY, STOPPING, ERROR, DELETED -> ignoreStale(Timer.RETRY);
         };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onPoolsTerminated(PoolsTerminated dead) {
-        if (life.pools.filter(dead.dead()::equals).isPresent()) {
-            actor.log().error("pools died: spawned again in {}", ChildSpawner.RESPAWN_AFTER);
-            life.pools = Optional.empty();
-            actor.timers().start(Timer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
-        }
-        return Effect().none();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onQuorumTerminated(Existing database, QuorumTerminated dead) {
@@ -1246,41 +1172,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
     }
 
-    private ActorRef<PoolsCommand> pools(Existing database) {
-        return life.pools.orElseGet(() -> {
-            ActorRef<PoolsCommand> pools =
-                    spawner.spawn("pools", actor.services().pools().apply(poolsEvents), PoolsTerminated::new);
-            life.pools = Optional.of(pools);
-            pools.tell(new PoolsCommand.Ended(lastEnded(database)));
-            pools.tell(
-                    new PoolsCommand.SetIdleTimeout(database.spec().tunables().idleTimeout()));
-            if (database.lifecycle() == Lifecycle.DELETING) {
-                pools.tell(refusal());
-            } else if (database.lifecycle() == Lifecycle.READY
-                    && !database.scaleState().pastTheWriter()) {
-                tellPoolsOfWriter(database, database.writer().orElseThrow());
-            } else if (database.lifecycle() == Lifecycle.BOOTING) {
-                boot.accepting().ifPresent(starting -> {
-                    WriterAddress writer = starting.accepting().orElseThrow();
-                    if (starting.open()) {
-                        tellPoolsOfWriter(database, writer);
-                    } else {
-                        pools.tell(new PoolsCommand.WriterComing(database.generation(), location(writer)));
-                    }
-                });
-            }
-            return pools;
-        });
-    }
-
-    /** No number is used twice: all before the newest have ended, and with nothing running that one, too. */
-    private static int lastEnded(Existing database) {
-        return switch (database.lifecycle()) {
-            case BOOTING, READY, STOPPING -> database.generation() - 1;
-            case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> database.generation();
-        };
-    }
-
     // ---- leases, description ------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onLease(Existing database, LeaseCommand command) {
@@ -1304,17 +1195,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     }
                     life.lastUsed = Optional.of(actor.now());
                 }
-                pools(database).tell(new PoolsCommand.FromGateway(acquire));
+                pools.spawnIfAbsent(database);
+                pools.tell(new PoolsCommand.FromGateway(acquire));
             }
             case LeaseCommand.Renew renew -> {
                 if (renew.connections() > renew.idle()) {
                     life.lastUsed = Optional.of(actor.now());
                 }
-                pools(database).tell(new PoolsCommand.FromGateway(renew));
+                pools.spawnIfAbsent(database);
+                pools.tell(new PoolsCommand.FromGateway(renew));
             }
             case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
-            case LeaseCommand.Draining draining -> life.tellPools(new PoolsCommand.FromGateway(draining));
-            case LeaseCommand.Release release -> life.tellPools(new PoolsCommand.FromGateway(release));
+            case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
+            case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
         }
         return Effect().none();
     }
@@ -1345,8 +1238,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return persist(database, "tunables changed", events.toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> {
                     actor.tellSelf(Proceed.INSTANCE);
-                    life.tellPools(
-                            new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
+                    pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
                     change.replyTo().tell(accepted((Existing) state));
                 });
     }
@@ -1496,8 +1388,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public boolean announce(Existing database, WriterAddress writer) {
-            tellPools(new PoolsCommand.WriterComing(database.generation(), location(writer)));
-            return life.pools.isPresent();
+            pools.announce(database.generation(), writer);
+            return pools.exists();
         }
 
         @Override
@@ -1507,12 +1399,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void admit(Existing database, WriterAddress writer) {
-            tellPoolsOfWriter(database, writer);
+            pools.admitWriter(database, writer);
         }
 
         @Override
         public void tellPools(PoolsCommand command) {
-            life.tellPools(command);
+            pools.tell(command);
         }
 
         @Override
@@ -1589,13 +1481,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void tellPools(PoolsCommand command) {
-            life.tellPools(command);
+            pools.tell(command);
         }
 
         @Override
         public void freeze(Existing database, Duration limit) {
-            // Also if nobody has used it yet: somebody may come in the middle.
-            pools(database).tell(new PoolsCommand.Freeze(limit, freezeEvents));
+            pools.freeze(database, limit);
         }
 
         @Override
@@ -1605,22 +1496,18 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void introduce(int generation, WriterAddress candidate) {
-            tellPools(new PoolsCommand.WriterComing(generation, location(candidate)));
+            pools.announce(generation, candidate);
         }
 
         @Override
         public void follow(Existing database, int generation, WriterAddress writer) {
-            tellPools(new PoolsCommand.WriterComing(generation, location(writer)));
+            pools.announce(generation, writer);
             quorum.followCandidate(database, writer);
         }
 
         @Override
         public void admit(Existing database, WriterAddress candidate) {
-            tellPoolsOfWriter(
-                    database,
-                    database.scaling().candidate(),
-                    database.scaling().preparing().orElse(database.chosenProfile()),
-                    candidate);
+            pools.admitCandidate(database, candidate);
         }
 
         @Override
@@ -1660,7 +1547,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         CompletionStage<Optional<Lsn>> end = quorum.position();
         actor.context()
                 .pipeToSelf(
-                        activity()
+                        pools.activity()
                                 .thenCombine(end, (activity, lsn) -> new Inspected(describe.replyTo(), activity, lsn)),
                         (inspected, failure) -> inspected == null
                                 ? new Inspected(describe.replyTo(), Optional.empty(), Optional.empty())
@@ -1760,25 +1647,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
             case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
         };
-    }
-
-    private void inspectActivity(Function<Optional<PoolsEvent.Activity>, Command> inspected) {
-        actor.context()
-                .pipeToSelf(
-                        activity(),
-                        (activity, failure) -> inspected.apply(activity == null ? Optional.empty() : activity));
-    }
-
-    /** Empty if there are no pools, or they do not answer. Never fails. */
-    private CompletionStage<Optional<PoolsEvent.Activity>> activity() {
-        return life.pools
-                .map(pools -> AskPattern.<PoolsCommand, PoolsEvent.Activity>ask(
-                                pools,
-                                PoolsCommand.GetActivity::new,
-                                actor.timings().activityTimeout(),
-                                actor.context().getSystem().scheduler())
-                        .handle((activity, failure) -> Optional.ofNullable(activity)))
-                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(

@@ -1,13 +1,11 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.storage.quorum.QuorumEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /** All that is forgotten when a Database actor stops. Begins anew with each recovery. */
 final class Life {
@@ -37,7 +35,6 @@ final class Life {
     /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
     Optional<StopCause> stopLater = Optional.empty();
 
-    Optional<ActorRef<PoolsCommand>> pools = Optional.empty();
     /** Writers in a row that were lost soon after ready. */
     int shortLives;
 
@@ -54,9 +51,5 @@ final class Life {
 
     Life(Duration watched) {
         load = new LoadWatch(watched);
-    }
-
-    void tellPools(PoolsCommand command) {
-        pools.ifPresent(there -> there.tell(command));
     }
 }

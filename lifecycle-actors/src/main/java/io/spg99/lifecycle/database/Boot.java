@@ -194,6 +194,7 @@ final class Boot {
     private record Ahead(int generation, Optional<QuorumReply.Prepared> prepared) {}
 
     private final World world;
+    private final ClientDemand demand;
     private final DatabaseTimings timings;
     private final Clock clock;
 
@@ -208,11 +209,9 @@ final class Boot {
     /** From the wish on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
 
-    /** Since when a client waits for it, as its Gateway says. */
-    private Optional<Instant> wantedSince = Optional.empty();
-
-    Boot(World world, DatabaseTimings timings, Clock clock) {
+    Boot(World world, ClientDemand demand, DatabaseTimings timings, Clock clock) {
         this.world = world;
+        this.demand = demand;
         this.timings = timings;
         this.clock = clock;
     }
@@ -253,17 +252,9 @@ final class Boot {
         return attempt instanceof Attempt.Starting starting && starting.open();
     }
 
-    void onWanted(Instant since) {
-        wantedSince = Optional.of(since);
-    }
-
-    Optional<Instant> wantedSince() {
-        return wantedSince;
-    }
-
     /** Forgets what is under way, and the wish for it. */
     void forget() {
-        wantedSince = Optional.empty();
+        demand.clearWantedSince();
         become(new Attempt.None());
         wake = Optional.empty();
     }
@@ -626,11 +617,11 @@ final class Boot {
      *
      * @return false if it is given up; why is its {@link Attempt.AwaitingQuorum#reason}
      */
-    boolean goesOn(Existing database, boolean demand) {
+    boolean goesOn(Existing database, boolean inUse) {
         boolean fresh = wake.filter(
                         current -> current.wished().plus(timings.bootDeadline()).isAfter(clock.instant()))
                 .isPresent();
-        if (demand || fresh) {
+        if (inUse || fresh) {
             prepareAgain(database);
             return true;
         }

@@ -223,6 +223,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private QuorumChild quorum;
     private Computes computes;
     private PoolsChild pools;
+    private ClientDemand demand;
     private StatementMonitor statements;
     private Handoff handoff;
     private Boot boot;
@@ -295,12 +296,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         quorum = new QuorumChild(actor, spawner, requests);
         computes = new Computes(actor, spawner);
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
+        demand = new ClientDemand(actor, computes, pools, meter);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
                 actor.services().handoffTimings(),
                 actor.services().handoffs());
-        boot = new Boot(new BootWorld(), actor.timings(), actor.services().clock());
+        boot = new Boot(
+                new BootWorld(), demand, actor.timings(), actor.services().clock());
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -382,7 +385,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
             case Inspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
-            case FromGateway lease -> refuse(lease.command(), "database does not exist");
+            case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case Leave leave -> Effect().stop();
             case Recovered recovered -> settled();
             case Elapsed elapsed -> onElapsedAsleep(elapsed);
@@ -415,7 +418,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Change change -> onChange(database, change);
             case Scale scale -> onScale(database, scale);
             case Delete delete -> onDelete(database, delete);
-            case FromGateway lease -> onLease(database, lease.command());
+            case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
             case Recovered recovered -> onRecovered(database);
             case Wake wake -> onWake(database);
@@ -477,7 +480,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     start.replyTo().tell(accepted((Existing) state));
                 });
             case STOPPING -> {
-                life.wakeLater = true;
+                demand.deferWake();
                 yield answer(start.replyTo(), accepted(database));
             }
             case BOOTING, READY -> {
@@ -496,7 +499,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> wakeNowOrSoon(database);
-            case CREATING, STOPPING -> runNow(() -> life.wakeLater = true);
+            case CREATING, STOPPING -> runNow(() -> demand.deferWake());
             case ABSENT, BOOTING, READY, DELETING, DELETED -> ignoreStale(Wake.INSTANCE);
         };
     }
@@ -506,7 +509,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return ignoreStale(Wake.INSTANCE); // short lives: the timer wakes
         }
         if (life.shortLives > 0) {
-            life.wakeLater = true;
+            demand.deferWake();
             Duration wait = actor.timings().backOff(life.shortLives);
             return runNow(() -> actor.timers().start(Timer.RETRY, wait));
         }
@@ -606,9 +609,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         : cancelBoot(database, StopCause.REQUESTED)
                                 .thenRun((DatabaseState state) -> stop.replyTo().tell(accepted((Existing) state)));
             case STOPPED -> {
-                if (life.wakeLater) {
+                if (demand.isWakeDeferred()) {
                     actor.timers().cancel(Timer.RETRY);
-                    life.wakeLater = false;
+                    demand.clearDeferredWake();
                     pools.refuseWaiting(database);
                 }
                 yield answer(stop.replyTo(), accepted(database));
@@ -658,7 +661,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onIdle(Existing database, Idle idle) {
         Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
         Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
-        boolean usedMeanwhile = life.lastUsed
+        boolean usedMeanwhile = demand.lastUsed()
                 .filter(used -> used.plus(crossing).isAfter(actor.now()))
                 .isPresent();
         if (database.lifecycle() != Lifecycle.READY
@@ -679,7 +682,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                             life.measures.or(database.measures()).storedBytes(),
                             actor.now());
                     handoff.over();
-                    life.interrupted = false;
+                    demand.clearInterrupted();
                     life.stopLater = Optional.empty();
                     pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
                     computes.tellWriter(GenerationCommand.Stop.INSTANCE);
@@ -699,7 +702,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
 
         boot.forget();
-        life.wakeLater = false;
+        demand.clearDeferredWake();
         requests.abandon();
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         actor.timers().cancel(Timer.RETRY);
@@ -754,7 +757,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> lost(Existing database, String reason) {
         boolean shortLife = computes.becameReadyWithin(actor.timings().shortLife());
         life.shortLives = shortLife ? life.shortLives + 1 : 0;
-        life.interrupted = true;
+        demand.markInterrupted();
         handoff.over();
         return persist(database, "writer lost: " + reason, ended(database, false, reason))
                 .thenRun((DatabaseState state) -> {
@@ -770,7 +773,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return ignoreStale(inspected);
         }
         return switch (database.lifecycle()) {
-            case STOPPED -> inUse ? onWake(database) : runNow(() -> life.interrupted = false);
+            case STOPPED -> inUse ? onWake(database) : runNow(() -> demand.clearInterrupted());
             case BOOTING ->
                 boot.awaitsQuorum()
                         ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
@@ -779,8 +782,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    private Effect<DatabaseEvent, DatabaseState> retryOrGiveUp(Existing database, boolean demand) {
-        if (boot.goesOn(database, demand)) {
+    private Effect<DatabaseEvent, DatabaseState> retryOrGiveUp(Existing database, boolean inUse) {
+        if (boot.goesOn(database, inUse)) {
             return Effect().none();
         }
         computes.abandonWriter();
@@ -794,7 +797,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private GenerationEnded ended(Existing database, boolean orderly, String reason) {
         Optional<Measures> heard = life.measures.equals(Measures.NONE) ? Optional.empty() : Optional.of(life.measures);
-        return new GenerationEnded(database.generation(), orderly, reason, life.lastUsed, heard, actor.now());
+        return new GenerationEnded(database.generation(), orderly, reason, demand.lastUsed(), heard, actor.now());
     }
 
     /** There is no writer now and nothing is being done about it: wake, leave, or wait for what comes. */
@@ -804,7 +807,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         requests.clearFailures();
         if (life.leaving) {
             actor.tellSelf(Leave.INSTANCE);
-        } else if (life.wakeLater) {
+        } else if (demand.isWakeDeferred()) {
             actor.tellSelf(Wake.INSTANCE);
         } else {
             actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
@@ -813,7 +816,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
         life.leaving = true;
-        life.wakeLater = false;
+        demand.clearDeferredWake();
         return switch (database.lifecycle()) {
             case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> Effect().stop();
             case BOOTING -> {
@@ -923,7 +926,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void forgetPlans() {
         boot.forgetAll();
-        life.wakeLater = false;
+        demand.clearDeferredWake();
         requests.clearFailures();
         requests.abandon();
         List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
@@ -1020,7 +1023,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case CREATING -> runNow(() -> creation.goOn(database));
             case DELETING -> runNow(() -> removal.goOn(database));
             case STOPPED ->
-                life.wakeLater && !life.leaving
+                demand.isWakeDeferred() && !life.leaving
                         ? perform(database, boot.start(database, "the writer before was short-lived"))
                         : ignoreStale(Timer.RETRY);
             case BOOTING ->
@@ -1100,7 +1103,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         Measures known = life.measures.or(database.measures());
         return known.equals(database.measures())
                 ? Effect().none()
-                : persist(database, "measured", new TimelineMeasured(known, life.lastUsed, actor.now()));
+                : persist(database, "measured", new TimelineMeasured(known, demand.lastUsed(), actor.now()));
     }
 
     private void tellPageserver(Existing database, QuorumEvent.Advanced advanced) {
@@ -1173,57 +1176,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     // ---- leases, description ------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onLease(Existing database, LeaseCommand command) {
-        if (meter.lease(command, actor.now())) {
-            computes.tellWriter(GenerationCommand.Attend.INSTANCE);
-        }
-        switch (command) {
-            case LeaseCommand.Acquire acquire -> {
-                Optional<String> exhausted = mayNotWake(database);
-                if (exhausted.isPresent()) {
-                    acquire.replyTo()
-                            .tell(new LeaseEvent.Refused(
-                                    "53400",
-                                    "database \"" + database.spec().name() + "\" may not wake",
-                                    exhausted.get()));
-                    return Effect().none();
-                }
-                if (!acquire.onlyIfAwake()) {
-                    if (database.lifecycle() != Lifecycle.READY) {
-                        acquire.since().ifPresent(boot::onWanted);
-                    }
-                    life.lastUsed = Optional.of(actor.now());
-                }
-                pools.spawnIfAbsent(database);
-                pools.tell(new PoolsCommand.FromGateway(acquire));
-            }
-            case LeaseCommand.Renew renew -> {
-                if (renew.connections() > renew.idle()) {
-                    life.lastUsed = Optional.of(actor.now());
-                }
-                pools.spawnIfAbsent(database);
-                pools.tell(new PoolsCommand.FromGateway(renew));
-            }
-            case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
-            case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
-            case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
-        }
-        return Effect().none();
-    }
-
-    /** What the plan allows may be used up. Whoever uses a database already is not in the way of that, also if its writer was just lost. */
-    private Optional<String> mayNotWake(Existing database) {
-        boolean asleep = database.lifecycle() == Lifecycle.STOPPED || database.lifecycle() == Lifecycle.ERROR;
-        return asleep && !life.interrupted ? actor.services().meter().exhausted() : Optional.empty();
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> refuse(LeaseCommand command, String message) {
-        if (command instanceof LeaseCommand.Acquire acquire) {
-            acquire.replyTo().tell(new LeaseEvent.Refused("3D000", message, "Create it through the API."));
-        }
-        return Effect().none();
-    }
 
     private Effect<DatabaseEvent, DatabaseState> onChange(Existing database, Change change) {
         if (database.lifecycle() == Lifecycle.DELETING) {
@@ -1335,7 +1287,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void begin() {
-            life.wakeLater = false;
+            demand.clearDeferredWake();
             actor.timers().cancel(Timer.PASSIVATE);
             actor.timers().cancel(Timer.ERROR_PAUSE);
             actor.timers().cancel(Timer.RETRY);
@@ -1343,7 +1295,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void spawn(Existing database, int generation) {
-            computes.spawnWriterIfAbsent(database, generation, boot.wantedSince());
+            computes.spawnWriterIfAbsent(database, generation, demand.wantedSince());
         }
 
         @Override
@@ -1394,7 +1346,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public boolean replacesLostWriter() {
-            return life.interrupted;
+            return demand.isInterrupted();
         }
 
         @Override
@@ -1453,7 +1405,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public Optional<Instant> lastUsed() {
-            return life.lastUsed;
+            return demand.lastUsed();
         }
     }
 
@@ -1581,9 +1533,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private DatabaseView view(Existing database) {
         LiveStatus live = new LiveStatus(
                 life.measures,
-                life.lastUsed,
+                demand.lastUsed(),
                 life.connections,
-                life.wakeLater,
+                demand.isWakeDeferred(),
                 quorum.whyCommitsWait().or(requests::lastFailure),
                 life.decision);
         return live.view(database, actor.services().workerId(), actor.services().enforced());
@@ -1664,7 +1616,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private boolean isWakeOfClient(DatabaseState before, DatabaseState after) {
         return before.lifecycle() == Lifecycle.STOPPED
                 && after.lifecycle() == Lifecycle.BOOTING
-                && boot.wantedSince().isPresent();
+                && demand.wantedSince().isPresent();
     }
 
     private void tellCatalog(DatabaseState state) {

@@ -4,7 +4,6 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.storage.quorum.QuorumEvent;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 
 /** All that is forgotten when a Database actor stops. Begins anew with each recovery. */
@@ -14,11 +13,7 @@ final class Life {
     boolean settled;
     /** Sharding wants this actor gone. */
     boolean leaving;
-    /** A writer was wanted at a time when none could be started. */
-    boolean wakeLater;
 
-    /** A writer was lost: whoever used it may have another. */
-    boolean interrupted;
     /** Catalog writes: at most one is under way; {@code projectAgain} if something changed meanwhile. */
     boolean projecting;
 
@@ -38,8 +33,6 @@ final class Life {
     /** Writers in a row that were lost soon after ready. */
     int shortLives;
 
-    /** When a Gateway last asked for the writer or reported connections. */
-    Optional<Instant> lastUsed = Optional.empty();
     /** As last heard from pools and quorum. */
     int connections;
 

@@ -1,0 +1,124 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Tracks whether clients want a database's writer, and passes the Gateways' lease commands on to the pools. */
+final class ClientDemand {
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final DatabaseMeter meter;
+
+    /** When a Gateway last asked for the writer or reported busy connections. */
+    private Optional<Instant> lastUsed = Optional.empty();
+
+    /** Since when a client has been waiting for the current wake, as its Gateway reports it. */
+    private Optional<Instant> wantedSince = Optional.empty();
+
+    /** A writer was wanted at a time when none could be started. */
+    private boolean wakeDeferred;
+
+    /** A writer was lost, and its clients are entitled to another. */
+    private boolean interrupted;
+
+    ClientDemand(DatabaseContext actor, Computes computes, PoolsChild pools, DatabaseMeter meter) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.meter = meter;
+    }
+
+    void onLease(Existing database, LeaseCommand command) {
+        if (meter.lease(command, actor.now())) {
+            computes.tellWriter(GenerationCommand.Attend.INSTANCE);
+        }
+        switch (command) {
+            case LeaseCommand.Acquire acquire -> onAcquire(database, acquire);
+            case LeaseCommand.Renew renew -> onRenew(database, renew);
+            case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
+            case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
+            case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
+        }
+    }
+
+    static void onLeaseWithoutDatabase(LeaseCommand command) {
+        if (command instanceof LeaseCommand.Acquire acquire) {
+            acquire.replyTo()
+                    .tell(new LeaseEvent.Refused("3D000", "database does not exist", "Create it through the API."));
+        }
+    }
+
+    private void onAcquire(Existing database, LeaseCommand.Acquire acquire) {
+        Optional<String> exhausted = whyMayNotWake(database);
+        if (exhausted.isPresent()) {
+            String message = "database \"" + database.spec().name() + "\" may not wake";
+            acquire.replyTo().tell(new LeaseEvent.Refused("53400", message, exhausted.get()));
+            return;
+        }
+        if (!acquire.onlyIfAwake()) {
+            if (database.lifecycle() != Lifecycle.READY && acquire.since().isPresent()) {
+                wantedSince = acquire.since();
+            }
+            lastUsed = Optional.of(actor.now());
+        }
+        pools.spawnIfAbsent(database);
+        pools.tell(new PoolsCommand.FromGateway(acquire));
+    }
+
+    /** A plan that is used up prevents wakes only. Current clients go on, even if their writer was just lost. */
+    private Optional<String> whyMayNotWake(Existing database) {
+        boolean asleep = database.lifecycle() == Lifecycle.STOPPED || database.lifecycle() == Lifecycle.ERROR;
+        return asleep && !interrupted ? actor.services().meter().exhausted() : Optional.empty();
+    }
+
+    private void onRenew(Existing database, LeaseCommand.Renew renew) {
+        if (renew.connections() > renew.idle()) {
+            lastUsed = Optional.of(actor.now());
+        }
+        pools.spawnIfAbsent(database);
+        pools.tell(new PoolsCommand.FromGateway(renew));
+    }
+
+    Optional<Instant> lastUsed() {
+        return lastUsed;
+    }
+
+    Optional<Instant> wantedSince() {
+        return wantedSince;
+    }
+
+    void clearWantedSince() {
+        wantedSince = Optional.empty();
+    }
+
+    void deferWake() {
+        wakeDeferred = true;
+    }
+
+    void clearDeferredWake() {
+        wakeDeferred = false;
+    }
+
+    boolean isWakeDeferred() {
+        return wakeDeferred;
+    }
+
+    void markInterrupted() {
+        interrupted = true;
+    }
+
+    void clearInterrupted() {
+        interrupted = false;
+    }
+
+    boolean isInterrupted() {
+        return interrupted;
+    }
+}

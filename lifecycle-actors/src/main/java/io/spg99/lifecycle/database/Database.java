@@ -34,7 +34,6 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -178,7 +177,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     record FromQuorum(QuorumEvent event) implements Command {}
 
-    private record FromPageserver(PageserverReply reply) implements Command {}
+    record FromPageserver(PageserverReply reply) implements Command {}
 
     record FromFreeze(FreezeEvent event) implements Command {}
 
@@ -216,7 +215,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final ActorRef<ClusterSharding.ShardCommand> shard;
     private final DatabaseContext actor;
     private final JournalChoice journal;
-    private final ActorRef<PageserverReply> pageserverReplies;
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
     private RetryingRequests requests;
@@ -224,6 +222,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Computes computes;
     private PoolsChild pools;
     private ClientDemand demand;
+    private StorageProgress storage;
     private StatementMonitor statements;
     private Handoff handoff;
     private Boot boot;
@@ -283,7 +282,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
-        this.pageserverReplies = context.messageAdapter(PageserverReply.class, FromPageserver::new);
 
         this.stateChanges = new StateChangePublisher(id, services.catalog(), services.clock(), actor.log()::info);
         makeParts();
@@ -297,6 +295,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         computes = new Computes(actor, spawner);
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
         demand = new ClientDemand(actor, computes, pools, meter);
+        storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(
                 new HandoffWorld(),
@@ -679,7 +678,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     meter.ends(
                             database.generation(),
                             actor.services().profiles().apply(database.runningProfile()),
-                            life.measures.or(database.measures()).storedBytes(),
+                            storage.known(database).storedBytes(),
                             actor.now());
                     handoff.over();
                     demand.clearInterrupted();
@@ -796,7 +795,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private GenerationEnded ended(Existing database, boolean orderly, String reason) {
-        Optional<Measures> heard = life.measures.equals(Measures.NONE) ? Optional.empty() : Optional.of(life.measures);
+        Optional<Measures> heard =
+                storage.reported().equals(Measures.NONE) ? Optional.empty() : Optional.of(storage.reported());
         return new GenerationEnded(database.generation(), orderly, reason, demand.lastUsed(), heard, actor.now());
     }
 
@@ -1071,13 +1071,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (database.lifecycle() == Lifecycle.DELETING) {
             return ignoreStale(advanced);
         }
-        life.measures = life.measures.withWalEnd(advanced.end());
-        life.advanced = Optional.of(advanced);
+        storage.onAdvanced(advanced);
         handoff.onAdvanced(database, advanced);
         if (!life.leaving) {
             boot.prepareAhead(database, advanced);
         }
-        tellPageserver(database, advanced);
+        storage.tellPageserver(database);
         return advanced.over() ? measured(database) : Effect().none();
     }
 
@@ -1100,35 +1099,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> writeMeasures(Existing database) {
         life.measuresDue = false;
-        Measures known = life.measures.or(database.measures());
+        Measures known = storage.known(database);
         return known.equals(database.measures())
                 ? Effect().none()
                 : persist(database, "measured", new TimelineMeasured(known, demand.lastUsed(), actor.now()));
-    }
-
-    private void tellPageserver(Existing database, QuorumEvent.Advanced advanced) {
-        Base base = database.made();
-        actor.services()
-                .pageservers()
-                .of(base.timeline().timeline())
-                .ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
-                        base.timeline(),
-                        base.image(),
-                        advanced.history(),
-                        advanced.end(),
-                        advanced.sources(),
-                        advanced.over(),
-                        database.lifecycle() == Lifecycle.BOOTING,
-                        pageserverReplies)));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onPageserver(Existing database, PageserverReply reply) {
         if (!(reply instanceof PageserverReply.Snapshot snapshot)) {
             return ignoreStale(reply);
         }
-        life.measures = life.measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
-        quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
-        computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
+        storage.onSnapshot(snapshot);
         return measured(database);
     }
 
@@ -1236,7 +1217,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 load,
                 actor.services().profiles().apply(database.runningProfile()),
                 life.queue,
-                life.measures.or(database.measures()).storedBytes(),
+                storage.known(database).storedBytes(),
                 actor.now());
         if (ask) {
             computes.tellWriter(GenerationCommand.Measure.INSTANCE);
@@ -1325,7 +1306,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
         @Override
         public void letSnapshotsWait(Existing database) {
-            life.advanced.ifPresent(advanced -> tellPageserver(database, advanced));
+            storage.tellPageserver(database);
         }
 
         @Override
@@ -1389,7 +1370,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             computes.markReady();
             handoff.over();
             actor.tellSelf(Proceed.INSTANCE);
-            life.advanced.ifPresent(advanced -> tellPageserver(database, advanced));
+            storage.tellPageserver(database);
             wake.ifPresent(over -> {
                 Map<String, Duration> phases = over.finish();
                 actor.services().coldStarts().record(phases);
@@ -1510,7 +1491,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onInspected(Existing database, Inspected inspected) {
         life.connections =
                 inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
-        inspected.end().ifPresent(end -> life.measures = life.measures.withWalEnd(end));
+        inspected.end().ifPresent(storage::onWalEnd);
         return answer(inspected.replyTo(), new DatabaseReply.Described(view(database)));
     }
 
@@ -1532,7 +1513,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private DatabaseView view(Existing database) {
         LiveStatus live = new LiveStatus(
-                life.measures,
+                storage.reported(),
                 demand.lastUsed(),
                 life.connections,
                 demand.isWakeDeferred(),

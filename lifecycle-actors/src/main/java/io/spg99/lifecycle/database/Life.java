@@ -1,8 +1,6 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
-import io.spg99.storage.quorum.QuorumEvent;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -35,12 +33,6 @@ final class Life {
 
     /** As last heard from pools and quorum. */
     int connections;
-
-    /** What was heard of the timeline in this life; the rest is in the state. */
-    Measures measures = Measures.NONE;
-
-    /** What the quorum has said last of the WAL. */
-    Optional<QuorumEvent.Advanced> advanced = Optional.empty();
 
     Life(Duration watched) {
         load = new LoadWatch(watched);

@@ -182,7 +182,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     record FromFreeze(FreezeEvent event) implements Command {}
 
     /** The handoff has another step to take. */
-    private enum Proceed implements Command {
+    enum Proceed implements Command {
         INSTANCE
     }
 
@@ -297,10 +297,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         demand = new ClientDemand(actor, computes, pools, meter);
         storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
-        handoff = new Handoff(
-                new HandoffWorld(),
-                actor.services().handoffTimings(),
-                actor.services().handoffs());
+        handoff = new Handoff(actor, computes, pools, quorum);
         boot = new Boot(
                 new BootWorld(), demand, actor.timings(), actor.services().clock());
         creation = new Creation(requests, quorum, actor.services(), this::created);
@@ -1387,90 +1384,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         @Override
         public Optional<Instant> lastUsed() {
             return demand.lastUsed();
-        }
-    }
-
-    private final class HandoffWorld implements Handoff.World {
-
-        @Override
-        public void spawnCandidate(Existing database, int generation, int failures) {
-            computes.spawnCandidate(database, generation, failures);
-        }
-
-        @Override
-        public void dropCandidate() {
-            computes.abandonCandidate();
-        }
-
-        @Override
-        public void tellCandidate(GenerationCommand command) {
-            computes.tellCandidate(command);
-        }
-
-        @Override
-        public void tellWriter(GenerationCommand command) {
-            computes.tellWriter(command);
-        }
-
-        @Override
-        public void tellPools(PoolsCommand command) {
-            pools.tell(command);
-        }
-
-        @Override
-        public void freeze(Existing database, Duration limit) {
-            pools.freeze(database, limit);
-        }
-
-        @Override
-        public void prepare(Existing database, int generation) {
-            quorum.prepare(database, generation);
-        }
-
-        @Override
-        public void introduce(int generation, WriterAddress candidate) {
-            pools.announce(generation, candidate);
-        }
-
-        @Override
-        public void follow(Existing database, int generation, WriterAddress writer) {
-            pools.announce(generation, writer);
-            quorum.followCandidate(database, writer);
-        }
-
-        @Override
-        public void admit(Existing database, WriterAddress candidate) {
-            pools.admitCandidate(database, candidate);
-        }
-
-        @Override
-        public void switched(Existing database) {
-            computes.promoteCandidate();
-        }
-
-        @Override
-        public void proceedSoon() {
-            actor.tellSelf(Proceed.INSTANCE);
-        }
-
-        @Override
-        public void start(Handoff.Timer timer, Duration after) {
-            actor.timers().start(timer, after);
-        }
-
-        @Override
-        public void cancel(Handoff.Timer timer) {
-            actor.timers().cancel(timer);
-        }
-
-        @Override
-        public Instant now() {
-            return actor.now();
-        }
-
-        @Override
-        public void info(String line) {
-            actor.log().info(line);
         }
     }
 

@@ -6,6 +6,7 @@ import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
@@ -70,49 +71,10 @@ final class Handoff {
         COOLDOWN
     }
 
-    /** What it does through the actor. */
-    interface World {
-        /** @param failures candidates before it that came to nothing */
-        void spawnCandidate(Existing database, int generation, int failures);
-
-        /** Kills the candidate, whose end is not waited for. */
-        void dropCandidate();
-
-        void tellCandidate(GenerationCommand command);
-
-        void tellWriter(GenerationCommand command);
-
-        void tellPools(PoolsCommand command);
-
-        void freeze(Existing database, Duration limit);
-
-        /** The answer comes to {@link Handoff#onQuorum}. */
-        void prepare(Existing database, int generation);
-
-        /** Gateways may connect to the candidate, and not use it yet. */
-        void introduce(int generation, WriterAddress candidate);
-
-        void follow(Existing database, int generation, WriterAddress writer);
-
-        /** Gateways may use the candidate. */
-        void admit(Existing database, WriterAddress candidate);
-
-        /** The candidate is the writer from now on. */
-        void switched(Existing database);
-
-        /** Brings {@link Handoff#proceed} about, after what is being done now. */
-        void proceedSoon();
-
-        void start(Timer timer, Duration after);
-
-        void cancel(Timer timer);
-
-        Instant now();
-
-        void info(String line);
-    }
-
-    private final World world;
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
     private final HandoffTimings timings;
     private final HandoffMetrics metrics;
 
@@ -158,16 +120,19 @@ final class Handoff {
     /** Past the last step that needs the quorum's answer. */
     private boolean asking;
 
-    Handoff(World world, HandoffTimings timings, HandoffMetrics metrics) {
-        this.world = world;
-        this.timings = timings;
-        this.metrics = metrics;
-        this.mark = world.now();
+    Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.quorum = quorum;
+        this.timings = actor.services().handoffTimings();
+        this.metrics = actor.services().handoffs();
+        this.mark = actor.now();
         this.frozenSince = mark;
     }
 
     private void phase(String name) {
-        Instant now = world.now();
+        Instant now = actor.now();
         phases.put(name, Duration.between(mark, now));
         mark = now;
     }
@@ -183,14 +148,14 @@ final class Handoff {
         configured = OptionalInt.empty();
         asking = false;
         for (Timer timer : Timer.values()) {
-            world.cancel(timer);
+            actor.timers().cancel(timer);
         }
         waiting = false;
     }
 
     /** The writer is gone, or another one came: nothing of what was under way goes on. */
     void over() {
-        world.dropCandidate();
+        computes.abandonCandidate();
         reset();
         lineage = Optional.empty();
         freezes = 0;
@@ -201,7 +166,7 @@ final class Handoff {
         failures = 0;
         freezes = 0;
         if (waiting) {
-            world.cancel(Timer.RETRY);
+            actor.timers().cancel(Timer.RETRY);
             waiting = false;
         }
     }
@@ -216,7 +181,7 @@ final class Handoff {
                         ? begin(database)
                         : Step.NOTHING;
             case PREPARING -> reconsider(database);
-            case FREEZING -> Step.go("gateways are told", state -> {}, new DrainStarted(world.now()));
+            case FREEZING -> Step.go("gateways are told", state -> {}, new DrainStarted(actor.now()));
             case SWITCHING -> complete();
             case DRAINING, STOPPING_OLD, STARTING_NEW, COOLDOWN, FAILED -> Step.NOTHING;
         };
@@ -225,18 +190,18 @@ final class Handoff {
     private Step begin(Existing database) {
         reset();
         phases.clear();
-        mark = world.now();
+        mark = actor.now();
         int generation = database.nextGeneration();
         return Step.go(
                 database.runningProfile() + " to " + database.chosenProfile() + ": "
                         + database.scaling().choice().orElse(""),
                 state -> {
-                    world.tellWriter(GenerationCommand.ShareHot.INSTANCE);
-                    world.spawnCandidate(state, generation, failures);
-                    world.start(Timer.PREPARE, timings.prepareLimit());
+                    computes.tellWriter(GenerationCommand.ShareHot.INSTANCE);
+                    computes.spawnCandidate(state, generation, failures);
+                    actor.timers().start(Timer.PREPARE, timings.prepareLimit());
                     recoverCandidate();
                 },
-                new HandoffStarted(generation, database.chosenProfile(), world.now()));
+                new HandoffStarted(generation, database.chosenProfile(), actor.now()));
     }
 
     private Step reconsider(Existing database) {
@@ -264,7 +229,8 @@ final class Handoff {
         if (!recovering && lineage.isPresent()) {
             recovering = true;
             QuorumEvent.Advanced now = lineage.get();
-            world.tellCandidate(new GenerationCommand.Recover(new Recovery(now.history(), now.end(), now.sources())));
+            computes.tellCandidate(
+                    new GenerationCommand.Recover(new Recovery(now.history(), now.end(), now.sources())));
         }
     }
 
@@ -278,19 +244,19 @@ final class Handoff {
         }
         readying = true;
         return Step.act(() -> {
-            world.cancel(Timer.PREPARE);
-            world.start(Timer.ANSWER, timings.answerLimit());
-            world.tellWriter(GenerationCommand.PrepareHandOver.INSTANCE);
+            actor.timers().cancel(Timer.PREPARE);
+            actor.timers().start(Timer.ANSWER, timings.answerLimit());
+            computes.tellWriter(GenerationCommand.PrepareHandOver.INSTANCE);
         });
     }
 
     /** Gateways connect while nobody has to wait for it. */
     private boolean isExpected(GenerationEvent.Followed followed) {
-        Instant now = world.now();
+        Instant now = actor.now();
         if (!introduced && followed.readable().isPresent()) {
             introduced = true;
             notBefore = Optional.of(now.plus(CONNECT_TIME));
-            world.introduce(followed.generation(), followed.readable().get());
+            pools.announce(followed.generation(), followed.readable().get());
         } else if (notBefore.isEmpty()) {
             notBefore = Optional.of(now.plus(READABLE_LIMIT));
         }
@@ -308,7 +274,7 @@ final class Handoff {
             return Step.NOTHING;
         }
         readying = false;
-        world.cancel(Timer.ANSWER);
+        actor.timers().cancel(Timer.ANSWER);
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
         if (oldest.isPresent()) {
@@ -320,13 +286,13 @@ final class Handoff {
         return Step.go(
                 "the candidate has caught up",
                 state -> {
-                    mark = world.now();
+                    mark = actor.now();
                     frozenSince = mark;
-                    world.start(Timer.DRAIN, timings.drainLimit());
-                    world.proceedSoon();
-                    world.freeze(state, timings.freezeLimit());
+                    actor.timers().start(Timer.DRAIN, timings.drainLimit());
+                    actor.tellSelf(Proceed.INSTANCE);
+                    pools.freeze(state, timings.freezeLimit());
                 },
-                new FreezeStarted(world.now()));
+                new FreezeStarted(actor.now()));
     }
 
     Step onFreeze(Existing database, FreezeEvent event) {
@@ -343,22 +309,22 @@ final class Handoff {
     }
 
     private Step drained(ScaleState state) {
-        world.cancel(Timer.DRAIN);
+        actor.timers().cancel(Timer.DRAIN);
         phase("drain");
         List<DatabaseEvent> events = new ArrayList<>();
         if (state == ScaleState.FREEZING) {
-            events.add(new DrainStarted(world.now()));
+            events.add(new DrainStarted(actor.now()));
         }
-        events.add(new WriterStopping(world.now()));
+        events.add(new WriterStopping(actor.now()));
         freezes = 0;
         // Clients wait: it is written meanwhile. Should this actor be lost before, so is the writer.
-        world.tellWriter(GenerationCommand.HandOver.INSTANCE);
-        world.tellPools(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
-        return new Step.Go("nothing runs", events, after -> world.start(Timer.STOP, timings.stopLimit()));
+        computes.tellWriter(GenerationCommand.HandOver.INSTANCE);
+        pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+        return new Step.Go("nothing runs", events, after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
     }
 
     private Step postpone(String reason) {
-        world.cancel(Timer.DRAIN);
+        actor.timers().cancel(Timer.DRAIN);
         readying = false;
         waiting = true;
         freezes++;
@@ -367,10 +333,10 @@ final class Handoff {
         return Step.go(
                 reason,
                 state -> {
-                    world.start(Timer.RETRY, wait);
-                    world.tellPools(PoolsCommand.Resume.INSTANCE);
+                    actor.timers().start(Timer.RETRY, wait);
+                    pools.tell(PoolsCommand.Resume.INSTANCE);
                 },
-                new HandoffPostponed(reason, world.now()));
+                new HandoffPostponed(reason, actor.now()));
     }
 
     private Step abandon(String reason, Duration wait) {
@@ -380,11 +346,11 @@ final class Handoff {
         return Step.go(
                 reason,
                 state -> {
-                    world.dropCandidate();
-                    world.tellPools(PoolsCommand.Resume.INSTANCE);
-                    world.start(Timer.RETRY, wait);
+                    computes.abandonCandidate();
+                    pools.tell(PoolsCommand.Resume.INSTANCE);
+                    actor.timers().start(Timer.RETRY, wait);
                 },
-                new HandoffAbandoned(reason, world.now()));
+                new HandoffAbandoned(reason, actor.now()));
     }
 
     /** The candidate has ended, or cannot become what it should. */
@@ -406,10 +372,10 @@ final class Handoff {
         return Step.go(
                 reason,
                 state -> {
-                    world.dropCandidate();
-                    world.tellPools(PoolsCommand.Resume.INSTANCE);
+                    computes.abandonCandidate();
+                    pools.tell(PoolsCommand.Resume.INSTANCE);
                 },
-                new HandoffFailed(reason, world.now()));
+                new HandoffFailed(reason, actor.now()));
     }
 
     private Step lost(String reason) {
@@ -424,15 +390,15 @@ final class Handoff {
         if (database.scaleState() != ScaleState.STOPPING_OLD) {
             return Step.NOTHING;
         }
-        world.cancel(Timer.STOP);
+        actor.timers().cancel(Timer.STOP);
         phase("stop");
         asking = true;
         // Its number was written when it began.
-        world.prepare(database, database.scaling().candidate());
+        quorum.prepare(database, database.scaling().candidate());
         return Step.go(
                 "the quorum has the last of the writer's WAL, or it has ended",
-                state -> world.start(Timer.SWITCH, timings.switchLimit()),
-                new CandidateStarting(world.now()));
+                state -> actor.timers().start(Timer.SWITCH, timings.switchLimit()),
+                new CandidateStarting(actor.now()));
     }
 
     /** An answer of the quorum is awaited here. */
@@ -446,7 +412,7 @@ final class Handoff {
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Prepared prepared) {
             phase("promise");
-            return Step.act(() -> world.tellCandidate(new GenerationCommand.TakeOver(
+            return Step.act(() -> computes.tellCandidate(new GenerationCommand.TakeOver(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources()))));
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
@@ -463,8 +429,10 @@ final class Handoff {
         }
         phase("take_over");
         accepting = Optional.of(event.writer());
-        return new Step.Go(
-                "", List.of(), state -> world.follow(state, state.scaling().candidate(), event.writer()));
+        return Step.act(() -> {
+            pools.announce(database.scaling().candidate(), event.writer());
+            quorum.followCandidate(database, event.writer());
+        });
     }
 
     Step onConfigured(Existing database, GenerationEvent.Configured event) {
@@ -475,8 +443,8 @@ final class Handoff {
         if (accepting.isEmpty()) {
             return lost("the candidate is configured, and has not said where it is");
         }
-        phases.put("frozen", Duration.between(frozenSince, world.now()));
-        world.admit(database, accepting.get());
+        phases.put("frozen", Duration.between(frozenSince, actor.now()));
+        pools.admitCandidate(database, accepting.get());
         return switchWhenComplete(database);
     }
 
@@ -488,18 +456,19 @@ final class Handoff {
         return Step.go(
                 "the candidate is configured, Safekeepers follow",
                 state -> {
-                    world.cancel(Timer.SWITCH);
-                    world.switched(state);
+                    actor.timers().cancel(Timer.SWITCH);
+                    computes.promoteCandidate();
                     phase("switch");
                     metrics.completed(phases);
-                    world.info("handoff: generation=%d profile=%s %s"
-                            .formatted(state.generation(), state.runningProfile(), describe(phases)));
+                    actor.log()
+                            .info("handoff: generation=%d profile=%s %s"
+                                    .formatted(state.generation(), state.runningProfile(), describe(phases)));
                     lineage = Optional.empty();
                     failures = 0;
-                    world.proceedSoon();
+                    actor.tellSelf(Proceed.INSTANCE);
                 },
                 new WriterSwitched(
-                        database.scaling().candidate(), accepting.get(), configured.getAsInt(), world.now()));
+                        database.scaling().candidate(), accepting.get(), configured.getAsInt(), actor.now()));
     }
 
     private static String describe(Map<String, Duration> phases) {
@@ -512,8 +481,8 @@ final class Handoff {
     private Step complete() {
         return Step.go(
                 "gateways are told",
-                state -> world.start(Timer.COOLDOWN, timings.cooldown()),
-                new HandoffCompleted(world.now()));
+                state -> actor.timers().start(Timer.COOLDOWN, timings.cooldown()),
+                new HandoffCompleted(actor.now()));
     }
 
     // ---- time ----------------------------------------------------------------------------------------------------
@@ -533,20 +502,20 @@ final class Handoff {
             case RETRY -> {
                 waiting = false;
                 if (state == ScaleState.PREPARING) {
-                    world.start(Timer.PREPARE, timings.prepareLimit()); // it may have fallen behind meanwhile
+                    actor.timers().start(Timer.PREPARE, timings.prepareLimit()); // it may have fallen behind meanwhile
                 }
                 yield proceed(database);
             }
             // The pools answer with Thawed, and what was in the way.
             case DRAIN ->
                 state == ScaleState.FREEZING || state == ScaleState.DRAINING
-                        ? Step.act(() -> world.tellPools(PoolsCommand.Resume.INSTANCE))
+                        ? Step.act(() -> pools.tell(PoolsCommand.Resume.INSTANCE))
                         : Step.NOTHING;
             case STOP -> {
                 if (state != ScaleState.STOPPING_OLD) {
                     yield Step.NOTHING;
                 }
-                world.tellWriter(GenerationCommand.Kill.INSTANCE);
+                computes.tellWriter(GenerationCommand.Kill.INSTANCE);
                 yield onWriterEnded(database); // the promise for the candidate shuts it out, should it still write
             }
             case SWITCH ->
@@ -555,7 +524,10 @@ final class Handoff {
                         : Step.NOTHING;
             case COOLDOWN ->
                 state == ScaleState.COOLDOWN
-                        ? Step.go("its time is over", after -> world.proceedSoon(), new CooldownEnded(world.now()))
+                        ? Step.go(
+                                "its time is over",
+                                after -> actor.tellSelf(Proceed.INSTANCE),
+                                new CooldownEnded(actor.now()))
                         : Step.NOTHING;
         };
     }

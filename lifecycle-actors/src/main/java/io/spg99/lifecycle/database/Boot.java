@@ -5,7 +5,9 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
@@ -13,13 +15,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /**
  * A wake: part of the Database actor, which asks it what to do next with everything that happens, and persists the events of its
@@ -114,74 +117,6 @@ final class Boot {
         record BackingOff() implements Attempt {}
     }
 
-    /** What it does through the actor. */
-    interface World {
-        /** A generation is about to start: nobody waits for anything else. */
-        void begin();
-
-        /** Spawns its compute, unless there is one. */
-        void spawn(Existing database, int generation);
-
-        void tellCompute(GenerationCommand command);
-
-        /** Kills the compute, whose end is not waited for. */
-        void abandon();
-
-        /** Kills the compute; {@link Boot#failed} is asked when it has ended. */
-        void kill();
-
-        /** The answer comes to {@link Boot#onQuorum}. */
-        void prepare(Existing database, int generation);
-
-        void follow(Existing database, WriterAddress writer);
-
-        /** {@link Boot#onFollowNow} is asked then. */
-        void followSoon(Duration after);
-
-        /**
-         * Gateways may connect there, and wait.
-         *
-         * @return false if there are no pools, and nobody waits
-         */
-        boolean announce(Existing database, WriterAddress writer);
-
-        /** The one before has ended unasked, while somebody used it. */
-        boolean replacesLostWriter();
-
-        /** Gateways may use the writer. */
-        void admit(Existing database, WriterAddress writer);
-
-        void tellPools(PoolsCommand command);
-
-        /** The compute said it too early: it is told to the actor again. */
-        void hearAgain(GenerationEvent event);
-
-        /** A snapshot that is due can wait: clients do. */
-        void letSnapshotsWait(Existing database);
-
-        /** {@link Boot#onDeadline} is asked then. */
-        void startDeadline();
-
-        void cancelDeadline();
-
-        /** What was tried in vain, works. */
-        void progressed();
-
-        /** Tried in vain, which has no end: {@link Boot#onRetry} is asked after a while. */
-        void retry(String reason);
-
-        /** So many attempts have failed: {@link Boot#onRetry} is asked after a while. */
-        void backOff(int failures);
-
-        void ready(Existing database, Optional<ColdStarts.Wake> wake);
-
-        /** No further attempt before somebody asks for it. */
-        void giveUp(Existing database);
-
-        /** When somebody last wanted the writer. */
-        Optional<Instant> lastUsed();
-    }
-
     /** See {@link #followLater}. */
     private static final Duration MAX_FOLLOW_LATER = Duration.ofMillis(50);
 
@@ -193,10 +128,15 @@ final class Boot {
      */
     private record Ahead(int generation, Optional<QuorumReply.Prepared> prepared) {}
 
-    private final World world;
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
     private final ClientDemand demand;
-    private final DatabaseTimings timings;
-    private final Clock clock;
+    private final StorageProgress storage;
+    private final Handoff handoff;
+    private final DatabaseMeter meter;
 
     private Attempt attempt = new Attempt.None();
 
@@ -209,11 +149,25 @@ final class Boot {
     /** From the wish on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
 
-    Boot(World world, ClientDemand demand, DatabaseTimings timings, Clock clock) {
-        this.world = world;
+    Boot(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            QuorumChild quorum,
+            ClientDemand demand,
+            StorageProgress storage,
+            Handoff handoff,
+            DatabaseMeter meter) {
+        this.actor = actor;
+        this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
+        this.quorum = quorum;
         this.demand = demand;
-        this.timings = timings;
-        this.clock = clock;
+        this.storage = storage;
+        this.handoff = handoff;
+        this.meter = meter;
     }
 
     /** Nobody else assigns where an attempt stands. */
@@ -279,18 +233,22 @@ final class Boot {
 
     /** @param generation larger than any before */
     private Step.Go start(Existing database, int generation, String reason) {
-        ColdStarts.Wake current = wake.orElseGet(() -> new ColdStarts.Wake(clock));
+        ColdStarts.Wake current =
+                wake.orElseGet(() -> new ColdStarts.Wake(actor.services().clock()));
         current.attempt();
         wake = Optional.of(current);
-        world.begin();
-        world.spawn(database, generation);
+        demand.clearDeferredWake();
+        actor.timers().cancel(Timer.PASSIVATE);
+        actor.timers().cancel(Timer.ERROR_PAUSE);
+        actor.timers().cancel(Timer.RETRY);
+        computes.spawnWriterIfAbsent(database, generation, demand.wantedSince());
         Optional<Ahead> asked = ahead.filter(one -> one.generation() == generation);
         ahead = Optional.empty();
         asked.flatMap(Ahead::prepared).ifPresent(this::recover);
         // The number is written meanwhile. Should another life of this actor use it, too, the Safekeepers promise it to
         // one of them.
         if (asked.isEmpty()) {
-            world.prepare(database, generation);
+            quorum.prepare(database, generation);
         }
         return Step.go(
                 reason,
@@ -299,15 +257,15 @@ final class Boot {
                     skipped = 0;
                     goOn(state, asked.orElseGet(() -> new Ahead(generation, Optional.empty())));
                 },
-                new GenerationStarting(generation, clock.instant()));
+                new GenerationStarting(generation, actor.now()));
     }
 
     /** The quorum can perhaps be reached now. */
     private void prepareAgain(Existing database) {
         become(new Attempt.Preparing(database.generation(), false, List.of()));
-        world.spawn(database, database.generation());
-        world.prepare(database, database.generation());
-        world.letSnapshotsWait(database);
+        computes.spawnWriterIfAbsent(database, database.generation(), demand.wantedSince());
+        quorum.prepare(database, database.generation());
+        storage.tellPageserver(database);
     }
 
     /** The promises hold already, or will soon. */
@@ -315,7 +273,7 @@ final class Boot {
         Attempt.Preparing preparing =
                 new Attempt.Preparing(asked.generation(), asked.prepared().isPresent(), List.of());
         become(preparing);
-        world.letSnapshotsWait(database);
+        storage.tellPageserver(database);
         asked.prepared().ifPresent(prepared -> onPrepared(preparing, prepared));
     }
 
@@ -330,7 +288,7 @@ final class Boot {
                 && skipped == 0) {
             skipped = 1;
             ahead = Optional.of(new Ahead(database.nextGeneration(), Optional.empty()));
-            world.prepare(database, database.nextGeneration());
+            quorum.prepare(database, database.nextGeneration());
         }
     }
 
@@ -397,7 +355,7 @@ final class Boot {
     }
 
     private Step.Go startAnother(Existing database, int generation, String reason) {
-        world.abandon();
+        computes.abandonWriter();
         return start(database, generation, reason);
     }
 
@@ -407,19 +365,19 @@ final class Boot {
                 ? startAnother(database, database.nextGeneration(), "not established: " + reason)
                 : Step.act(() -> {
                     become(new Attempt.AwaitingQuorum(database.generation(), reason));
-                    world.retry(reason);
+                    requests.retry("wake", reason);
                 });
     }
 
     private void onPrepared(Attempt.Preparing preparing, QuorumReply.Prepared prepared) {
-        world.progressed();
+        requests.clearFailures();
         wake.ifPresent(current -> current.ended("establish"));
         if (!preparing.recovering()) {
             recover(prepared);
         }
-        become(new Attempt.Starting(prepared.generation(), clock.instant()));
-        world.startDeadline();
-        preparing.early().forEach(world::hearAgain);
+        become(new Attempt.Starting(prepared.generation(), actor.now()));
+        actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
+        preparing.early().forEach(computes::redeliver);
     }
 
     private void recover(QuorumReply.Prepared prepared) {
@@ -427,7 +385,7 @@ final class Boot {
     }
 
     private void recover(Recovery from) {
-        world.tellCompute(new GenerationCommand.Recover(from));
+        computes.tellWriter(new GenerationCommand.Recover(from));
     }
 
     // ---- the compute --------------------------------------------------------------------------------------------
@@ -444,7 +402,7 @@ final class Boot {
     /** However many start before it: that is no fault of this attempt. */
     void onInLine() {
         if (attempt instanceof Attempt.Starting) {
-            world.startDeadline();
+            actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
         }
     }
 
@@ -454,11 +412,13 @@ final class Boot {
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
-        // Those whose writer was lost wait to commit.
-        if (world.announce(database, accepting.writer()) && !world.replacesLostWriter()) {
-            world.followSoon(followLater(starting));
+        pools.announce(database.generation(), accepting.writer());
+        // Without pools there is no client to let in first. Clients whose writer was lost are waiting to commit.
+        if (pools.exists() && !demand.isInterrupted()) {
+            // The first commit waits for this timer, so it must not be late.
+            actor.timers().startPrecise(Timer.FOLLOW, followLater(starting));
         } else {
-            world.follow(database, accepting.writer());
+            quorum.followWriter(database, accepting.writer());
         }
         return Step.NOTHING;
     }
@@ -469,13 +429,13 @@ final class Boot {
      * PostgreSQL has taken to start, on a fast machine and on a slow one.
      */
     private Duration followLater(Attempt.Starting starting) {
-        Duration later = Duration.between(starting.since(), clock.instant()).multipliedBy(2);
+        Duration later = Duration.between(starting.since(), actor.now()).multipliedBy(2);
         return later.compareTo(MAX_FOLLOW_LATER) < 0 ? later : MAX_FOLLOW_LATER;
     }
 
     /** Also again, should the quorum have been lost that was told before. */
     void onFollowNow(Existing database) {
-        accepting().flatMap(Attempt.Starting::accepting).ifPresent(writer -> world.follow(database, writer));
+        accepting().flatMap(Attempt.Starting::accepting).ifPresent(writer -> quorum.followWriter(database, writer));
     }
 
     private Step.Go onFollowAnswered(Attempt.Starting starting, Outcome<?> outcome) {
@@ -501,7 +461,7 @@ final class Boot {
     private Attempt.Starting open(Existing database, Attempt.Starting starting) {
         return starting.accepting()
                 .map(writer -> {
-                    world.admit(database, writer);
+                    pools.admitWriter(database, writer);
                     return starting.opens();
                 })
                 .orElse(starting);
@@ -516,18 +476,29 @@ final class Boot {
         }
         return Step.go(
                 "writer configured, Safekeepers follow",
-                state -> {
-                    Optional<ColdStarts.Wake> over = wake;
-                    forget();
-                    world.cancelDeadline();
-                    world.ready(state, over);
-                },
+                this::onReady,
                 new GenerationReady(
                         starting.generation(),
                         starting.accepting().get(),
                         starting.configured().getAsInt(),
-                        world.lastUsed(),
-                        clock.instant()));
+                        demand.lastUsed(),
+                        actor.now()));
+    }
+
+    private void onReady(Existing database) {
+        Optional<ColdStarts.Wake> finished = wake;
+        forget();
+        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        computes.markReady();
+        handoff.over();
+        actor.tellSelf(Proceed.INSTANCE);
+        storage.tellPageserver(database);
+        finished.ifPresent(coldStart -> {
+            Map<String, Duration> phases = coldStart.finish();
+            actor.services().coldStarts().record(phases);
+            meter.woke(phases);
+            actor.log().info("cold start: generation={} {}", database.generation(), coldStart);
+        });
     }
 
     // ---- what goes wrong ----------------------------------------------------------------------------------------
@@ -536,8 +507,8 @@ final class Boot {
     void kill(String reason) {
         takeBack();
         become(new Attempt.Killing(generation(), reason));
-        world.cancelDeadline();
-        world.kill();
+        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        computes.killWriter();
     }
 
     private int generation() {
@@ -554,26 +525,33 @@ final class Boot {
     /** If the pools were told of the writer, that is taken back, and clients that were let in are cut off. */
     private void takeBack() {
         if (accepting().isPresent()) {
-            world.tellPools(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+            pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
         }
     }
 
-    /** The compute has ended. */
-    Step.Go failed(Existing database, String ended) {
+    /**
+     * Records that the compute has ended before it was ready.
+     *
+     * @param giveUp runs after too many failed attempts, when the database is in {@code error}
+     */
+    Step.Go failed(Existing database, String ended, Consumer<Existing> giveUp) {
         String reason = attempt instanceof Attempt.Killing killing ? killing.reason() : ended;
         takeBack();
         become(new Attempt.BackingOff());
-        world.cancelDeadline();
-        Instant now = clock.instant();
+        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        Instant now = actor.now();
         GenerationFailed failed = new GenerationFailed(database.generation(), reason, now);
-        if (database.failures() + 1 < timings.maxFailures()) {
-            return Step.go("attempt failed: " + reason, state -> world.backOff(state.failures()), failed);
+        if (database.failures() + 1 < actor.timings().maxFailures()) {
+            return Step.go(
+                    "attempt failed: " + reason,
+                    state -> actor.timers().start(Timer.RETRY, actor.timings().backOff(state.failures())),
+                    failed);
         }
         return Step.go(
                 "too many failed attempts: " + reason,
                 state -> {
                     forget();
-                    world.giveUp(state);
+                    giveUp.accept(state);
                 },
                 failed,
                 new WakeFailed(reason, now));
@@ -585,7 +563,7 @@ final class Boot {
         }
         return Step.act(() -> kill("not ready in time: limit=%s accepting=%s following=%s configured=%s"
                 .formatted(
-                        timings.bootDeadline(),
+                        actor.timings().bootDeadline(),
                         starting.accepting().isPresent(),
                         starting.following(),
                         starting.configured().isPresent())));
@@ -618,8 +596,8 @@ final class Boot {
      * @return false if it is given up; why is its {@link Attempt.AwaitingQuorum#reason}
      */
     boolean goesOn(Existing database, boolean inUse) {
-        boolean fresh = wake.filter(
-                        current -> current.wished().plus(timings.bootDeadline()).isAfter(clock.instant()))
+        boolean fresh = wake.filter(current ->
+                        current.wished().plus(actor.timings().bootDeadline()).isAfter(actor.now()))
                 .isPresent();
         if (inUse || fresh) {
             prepareAgain(database);

@@ -39,13 +39,10 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -298,8 +295,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(actor, computes, pools, quorum);
-        boot = new Boot(
-                new BootWorld(), demand, actor.timings(), actor.services().clock());
+        boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -581,7 +577,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
         return life.stopLater.isPresent()
                 ? cancelBoot(database, life.stopLater.get())
-                : perform(database, boot.failed(database, reason));
+                : perform(database, boot.failed(database, reason, this::enterError));
     }
 
     private void enterError(Existing database) {
@@ -1259,132 +1255,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> step.then().accept((Existing) state));
-    }
-
-    private final class BootWorld implements Boot.World {
-
-        @Override
-        public void begin() {
-            demand.clearDeferredWake();
-            actor.timers().cancel(Timer.PASSIVATE);
-            actor.timers().cancel(Timer.ERROR_PAUSE);
-            actor.timers().cancel(Timer.RETRY);
-        }
-
-        @Override
-        public void spawn(Existing database, int generation) {
-            computes.spawnWriterIfAbsent(database, generation, demand.wantedSince());
-        }
-
-        @Override
-        public void tellCompute(GenerationCommand command) {
-            computes.tellWriter(command);
-        }
-
-        @Override
-        public void hearAgain(GenerationEvent event) {
-            computes.redeliver(event);
-        }
-
-        @Override
-        public void abandon() {
-            computes.abandonWriter();
-        }
-
-        @Override
-        public void kill() {
-            computes.killWriter();
-        }
-
-        @Override
-        public void prepare(Existing database, int generation) {
-            quorum.prepare(database, generation);
-        }
-
-        @Override
-        public void letSnapshotsWait(Existing database) {
-            storage.tellPageserver(database);
-        }
-
-        @Override
-        public void follow(Existing database, WriterAddress writer) {
-            quorum.followWriter(database, writer);
-        }
-
-        @Override
-        public void followSoon(Duration after) {
-            actor.timers().startPrecise(Timer.FOLLOW, after);
-        }
-
-        @Override
-        public boolean announce(Existing database, WriterAddress writer) {
-            pools.announce(database.generation(), writer);
-            return pools.exists();
-        }
-
-        @Override
-        public boolean replacesLostWriter() {
-            return demand.isInterrupted();
-        }
-
-        @Override
-        public void admit(Existing database, WriterAddress writer) {
-            pools.admitWriter(database, writer);
-        }
-
-        @Override
-        public void tellPools(PoolsCommand command) {
-            pools.tell(command);
-        }
-
-        @Override
-        public void startDeadline() {
-            actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
-        }
-
-        @Override
-        public void cancelDeadline() {
-            actor.timers().cancel(Timer.BOOT_DEADLINE);
-        }
-
-        @Override
-        public void progressed() {
-            requests.clearFailures();
-        }
-
-        @Override
-        public void retry(String reason) {
-            requests.retry("wake", reason);
-        }
-
-        @Override
-        public void backOff(int failures) {
-            actor.timers().start(Timer.RETRY, actor.timings().backOff(failures));
-        }
-
-        @Override
-        public void ready(Existing database, Optional<ColdStarts.Wake> wake) {
-            computes.markReady();
-            handoff.over();
-            actor.tellSelf(Proceed.INSTANCE);
-            storage.tellPageserver(database);
-            wake.ifPresent(over -> {
-                Map<String, Duration> phases = over.finish();
-                actor.services().coldStarts().record(phases);
-                meter.woke(phases);
-                actor.log().info("cold start: generation={} {}", database.generation(), over);
-            });
-        }
-
-        @Override
-        public void giveUp(Existing database) {
-            enterError(database);
-        }
-
-        @Override
-        public Optional<Instant> lastUsed() {
-            return demand.lastUsed();
-        }
     }
 
     // ---- description --------------------------------------------------------------------------------------------

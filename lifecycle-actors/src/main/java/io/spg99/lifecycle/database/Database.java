@@ -11,8 +11,6 @@ import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.LifecycleMessage;
-import io.spg99.lifecycle.autoscale.Autoscaler;
-import io.spg99.lifecycle.autoscale.Capacity;
 import io.spg99.lifecycle.database.DatabaseState.Absent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
@@ -22,7 +20,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
-import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
@@ -222,6 +219,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private StorageProgress storage;
     private StatementMonitor statements;
     private Handoff handoff;
+    private Autoscaling autoscaling;
     private Boot boot;
     private Creation creation;
     private Removal removal;
@@ -285,7 +283,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void makeParts() {
-        life = new Life(actor.services().autoscaler().downAfter());
+        life = new Life();
         requests = new RetryingRequests(actor);
         ChildSpawner spawner = new ChildSpawner(actor.context());
         quorum = new QuorumChild(actor, spawner, requests);
@@ -295,6 +293,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(actor, computes, pools, quorum);
+        autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
@@ -415,7 +414,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Recovered recovered -> onRecovered(database);
             case Wake wake -> onWake(database);
             case Idle idle -> onIdle(database, idle);
-            case Queue queue -> runNow(() -> life.queue = queue.clients());
+            case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> onGeneration(database, event.event());
             case FromQuorum event -> onQuorum(database, event.event());
             case FromPageserver reply -> onPageserver(database, reply.reply());
@@ -531,7 +530,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationEvent.Configured configured -> perform(database, boot.onConfigured(database, configured));
             case GenerationEvent.HandOverPrepared ready -> take(database, handoff.onHandOverPrepared(database, ready));
             case GenerationEvent.HandedOver over -> take(database, handoff.onWriterEnded(database));
-            case GenerationEvent.Load load -> onLoad(database, load);
+            case GenerationEvent.Load load -> perform(database, autoscaling.onLoad(database, load));
             case GenerationEvent.Figures figures -> runNow(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> onLogins(database, logins);
             case GenerationEvent.Running running -> runNow(() -> statements.onRunning(running));
@@ -1173,52 +1172,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (database.lifecycle() == Lifecycle.DELETING) {
             return answer(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
-        return choose(database, scale.profile(), "asked for")
+        return perform(database, autoscaling.choose(scale.profile(), "asked for"))
                 .thenRun((DatabaseState state) -> scale.replyTo().tell(accepted((Existing) state)));
-    }
-
-    private EffectBuilder<DatabaseEvent, DatabaseState> choose(Existing database, Profile profile, String reason) {
-        handoff.forgive();
-        return persist(database, profile + " chosen: " + reason, new ProfileChosen(profile, reason, actor.now()))
-                .thenRun((DatabaseState state) -> actor.tellSelf(Proceed.INSTANCE));
-    }
-
-    /** Looks each time whether another profile would do better; only between handoffs. */
-    private Effect<DatabaseEvent, DatabaseState> onLoad(Existing database, GenerationEvent.Load load) {
-        measure(database, load);
-        life.load
-                .add(load, life.queue, actor.now())
-                .ifPresent(sample -> actor.log().debug("load: generation={} {}", load.generation(), sample));
-        if (database.lifecycle() != Lifecycle.READY || database.scaleState() != ScaleState.STEADY) {
-            return Effect().none();
-        }
-        Autoscaler.Decision decision = Autoscaler.decide(
-                actor.services().autoscaler(),
-                database.spec().tunables(),
-                profile -> capacity(actor.services().profiles().apply(profile)),
-                database.chosenProfile(),
-                life.load.samples(),
-                actor.now());
-        life.decision = Optional.of(decision.explanation());
-        return decision.profile().isPresent()
-                ? choose(database, decision.profile().get(), decision.explanation())
-                : Effect().none();
-    }
-
-    private void measure(Existing database, GenerationEvent.Load load) {
-        boolean ask = meter.load(
-                load,
-                actor.services().profiles().apply(database.runningProfile()),
-                life.queue,
-                storage.known(database).storedBytes(),
-                actor.now());
-        if (ask) {
-            computes.tellWriter(GenerationCommand.Measure.INSTANCE);
-        }
-    }
-
-    private static Capacity capacity(io.spg99.compute.generation.Profile profile) {
-        return new Capacity(profile.cpus(), profile.memoryMb() - profile.sharedBuffersMb());
     }
 
     // ---- handoff ------------------------------------------------------------------------------------------------
@@ -1301,7 +1256,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 life.connections,
                 demand.isWakeDeferred(),
                 quorum.whyCommitsWait().or(requests::lastFailure),
-                life.decision);
+                autoscaling.lastDecision());
         return live.view(database, actor.services().workerId(), actor.services().enforced());
     }
 

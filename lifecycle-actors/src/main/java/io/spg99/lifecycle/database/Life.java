@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.event.StopCause;
-import java.time.Duration;
 import java.util.Optional;
 
 /** All that is forgotten when a Database actor stops. Begins anew with each recovery. */
@@ -19,12 +18,6 @@ final class Life {
     /** Measures of a running database are to be written when the catalog has answered. */
     boolean measuresDue;
 
-    final LoadWatch load;
-    /** Clients that wait for a server connection, as last heard. */
-    int queue;
-
-    /** Why the autoscaler did what it did last. */
-    Optional<String> decision = Optional.empty();
     /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
     Optional<StopCause> stopLater = Optional.empty();
 
@@ -33,8 +26,4 @@ final class Life {
 
     /** As last heard from pools and quorum. */
     int connections;
-
-    Life(Duration watched) {
-        load = new LoadWatch(watched);
-    }
 }

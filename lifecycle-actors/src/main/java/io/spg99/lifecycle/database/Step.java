@@ -4,13 +4,23 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import java.util.List;
 import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
 
-/** What a part of the Database actor wants to happen next: events to persist, perhaps none, then what is done about them. */
+/**
+ * What a part of the Database actor wants to happen next: the events to persist, if any, and the action that follows
+ * them. Only the actor performs steps, so its parts need no access to Pekko's effects.
+ */
 sealed interface Step {
 
     Go NOTHING = new Go("", List.of(), state -> {});
 
-    record Go(String reason, List<DatabaseEvent> events, Consumer<Existing> then) implements Step {}
+    record Go(String reason, List<DatabaseEvent> events, Consumer<Existing> then) implements Step {
+
+        /** Returns the same step, with {@code next} run after its own action. */
+        Go andThen(Consumer<Existing> next) {
+            return new Go(reason, events, then.andThen(next));
+        }
+    }
 
     /** There is no writer any more and no candidate that could be one. */
     record Lost(String reason) implements Step {}
@@ -21,5 +31,9 @@ sealed interface Step {
 
     static Go act(Runnable action) {
         return new Go("", List.of(), state -> action.run());
+    }
+
+    static Go reply(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
+        return act(() -> replyTo.tell(reply));
     }
 }

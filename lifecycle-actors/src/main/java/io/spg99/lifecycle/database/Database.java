@@ -28,7 +28,6 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.pageserver.PageserverReply;
@@ -193,7 +192,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private record Projected(Outcome<Done> outcome) implements Command {}
 
-    private record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
+    record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
             implements Command {}
 
     private record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
@@ -220,6 +219,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private StatementMonitor statements;
     private Handoff handoff;
     private Autoscaling autoscaling;
+    private DatabaseStatus status;
     private Boot boot;
     private Creation creation;
     private Removal removal;
@@ -294,6 +294,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(actor, computes, pools, quorum);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
+        status = new DatabaseStatus(
+                actor,
+                requests,
+                pools,
+                quorum,
+                demand,
+                storage,
+                autoscaling,
+                () -> lastSequenceNumber(actor.context()));
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
@@ -402,7 +411,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onExisting(Existing database, Command command) {
         return switch (command) {
             case Create create -> onCreateAgain(database, create);
-            case Describe describe -> onDescribe(describe);
+            case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
             case Look look -> onLook(database, look);
             case Start start -> onStart(database, start);
             case Stop stop -> onStop(database, stop);
@@ -426,7 +435,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case QuorumTerminated dead -> onQuorumTerminated(database, dead);
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> onProjected(database, projected);
-            case Inspected inspected -> onInspected(database, inspected);
+            case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
             case DeleteInspected inspected -> onDeleteInspected(database, inspected);
             case DemandInspected inspected -> onDemandInspected(database, inspected);
             case PassivationInspected inspected -> onPassivationInspected(database, inspected);
@@ -449,12 +458,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case CREATING -> runNow(() -> creation.await(create.replyTo()));
             case DELETING -> answer(create.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
-                answer(create.replyTo(), accepted(database));
+                answer(create.replyTo(), status.accepted(database));
         };
     }
 
     private void created(Existing database) {
-        creation.answer(accepted(database));
+        creation.answer(status.accepted(database));
         asleep();
     }
 
@@ -468,15 +477,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPED, ERROR ->
                 perform(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
                     pools.tell(PoolsCommand.Admit.INSTANCE);
-                    start.replyTo().tell(accepted((Existing) state));
+                    start.replyTo().tell(status.accepted((Existing) state));
                 });
             case STOPPING -> {
                 demand.deferWake();
-                yield answer(start.replyTo(), accepted(database));
+                yield answer(start.replyTo(), status.accepted(database));
             }
             case BOOTING, READY -> {
                 life.stopLater = Optional.empty();
-                yield answer(start.replyTo(), accepted(database));
+                yield answer(start.replyTo(), status.accepted(database));
             }
             case CREATING -> answer(start.replyTo(), new DatabaseReply.Conflict("the database is still being created"));
             case DELETING -> answer(start.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
@@ -593,21 +602,23 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 database.scaleState().pastTheWriter()
                         ? stopOnceReady(database, stop)
                         : stopWriter(database, StopCause.REQUESTED)
-                                .thenRun((DatabaseState state) -> stop.replyTo().tell(accepted((Existing) state)));
+                                .thenRun((DatabaseState state) ->
+                                        stop.replyTo().tell(status.accepted((Existing) state)));
             case BOOTING ->
                 boot.clientsAreIn()
                         ? stopOnceReady(database, stop)
                         : cancelBoot(database, StopCause.REQUESTED)
-                                .thenRun((DatabaseState state) -> stop.replyTo().tell(accepted((Existing) state)));
+                                .thenRun((DatabaseState state) ->
+                                        stop.replyTo().tell(status.accepted((Existing) state)));
             case STOPPED -> {
                 if (demand.isWakeDeferred()) {
                     actor.timers().cancel(Timer.RETRY);
                     demand.clearDeferredWake();
                     pools.refuseWaiting(database);
                 }
-                yield answer(stop.replyTo(), accepted(database));
+                yield answer(stop.replyTo(), status.accepted(database));
             }
-            case STOPPING, ERROR -> answer(stop.replyTo(), accepted(database));
+            case STOPPING, ERROR -> answer(stop.replyTo(), status.accepted(database));
             case CREATING -> answer(stop.replyTo(), new DatabaseReply.Conflict("the database is still being created"));
             case DELETING -> answer(stop.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, DELETED -> answer(stop.replyTo(), new DatabaseReply.NotFound());
@@ -616,7 +627,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> stopOnceReady(Existing database, Stop stop) {
         stopOnceReady(StopCause.REQUESTED);
-        return answer(stop.replyTo(), accepted(database));
+        return answer(stop.replyTo(), status.accepted(database));
     }
 
     /**
@@ -868,7 +879,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onDelete(Existing database, Delete delete) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(delete.replyTo(), accepted(database));
+            return answer(delete.replyTo(), status.accepted(database));
         }
         if (delete.force() || database.lifecycle() != Lifecycle.READY) {
             return startDeletion(database, delete.replyTo());
@@ -878,7 +889,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onDeleteInspected(Existing database, DeleteInspected inspected) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(inspected.replyTo(), accepted(database));
+            return answer(inspected.replyTo(), status.accepted(database));
         }
         if (database.lifecycle() != Lifecycle.READY) {
             return startDeletion(database, inspected.replyTo());
@@ -907,7 +918,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
                     pools.refuseDuringDeletion();
 
-                    replyTo.tell(accepted((Existing) state));
+                    replyTo.tell(status.accepted((Existing) state));
                     if (computes.hasWriter()) {
                         computes.killWriter();
                     } else {
@@ -1164,7 +1175,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> {
                     actor.tellSelf(Proceed.INSTANCE);
                     pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
-                    change.replyTo().tell(accepted((Existing) state));
+                    change.replyTo().tell(status.accepted((Existing) state));
                 });
     }
 
@@ -1173,7 +1184,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return answer(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
         return perform(database, autoscaling.choose(scale.profile(), "asked for"))
-                .thenRun((DatabaseState state) -> scale.replyTo().tell(accepted((Existing) state)));
+                .thenRun((DatabaseState state) -> scale.replyTo().tell(status.accepted((Existing) state)));
     }
 
     // ---- handoff ------------------------------------------------------------------------------------------------
@@ -1214,25 +1225,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     // ---- description --------------------------------------------------------------------------------------------
 
-    private Effect<DatabaseEvent, DatabaseState> onDescribe(Describe describe) {
-        CompletionStage<Optional<Lsn>> end = quorum.position();
-        actor.context()
-                .pipeToSelf(
-                        pools.activity()
-                                .thenCombine(end, (activity, lsn) -> new Inspected(describe.replyTo(), activity, lsn)),
-                        (inspected, failure) -> inspected == null
-                                ? new Inspected(describe.replyTo(), Optional.empty(), Optional.empty())
-                                : inspected);
-        return Effect().none();
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onInspected(Existing database, Inspected inspected) {
-        life.connections =
-                inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
-        inspected.end().ifPresent(storage::onWalEnd);
-        return answer(inspected.replyTo(), new DatabaseReply.Described(view(database)));
-    }
-
     // ---- statements ---------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onLook(Existing database, Look look) {
@@ -1243,21 +1235,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         computes.tellWriter(
                 new GenerationCommand.LookAtStatements(look.cancel().stream().toList()));
         return Effect().none();
-    }
-
-    private DatabaseReply accepted(Existing database) {
-        return new DatabaseReply.Accepted(view(database), lastSequenceNumber(actor.context()));
-    }
-
-    private DatabaseView view(Existing database) {
-        LiveStatus live = new LiveStatus(
-                storage.reported(),
-                demand.lastUsed(),
-                life.connections,
-                demand.isWakeDeferred(),
-                quorum.whyCommitsWait().or(requests::lastFailure),
-                autoscaling.lastDecision());
-        return live.view(database, actor.services().workerId(), actor.services().enforced());
     }
 
     // ---- projection ---------------------------------------------------------------------------------------------
@@ -1274,7 +1251,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         life.projecting = true;
         life.projectAgain = false;
         CompletionStage<Done> written = Outcome.attempt(
-                () -> actor.services().catalog().project(view(database), lastSequenceNumber(actor.context())));
+                () -> actor.services().catalog().project(status.view(database), lastSequenceNumber(actor.context())));
         actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
     }
 

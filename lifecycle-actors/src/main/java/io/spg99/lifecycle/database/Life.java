@@ -23,7 +23,4 @@ final class Life {
 
     /** Writers in a row that were lost soon after ready. */
     int shortLives;
-
-    /** As last heard from pools and quorum. */
-    int connections;
 }

@@ -1,0 +1,91 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.Database.Inspected;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.storage.wal.Lsn;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Builds the view of a database that users see, from its persisted state and from what the other parts of its actor
+ * know.
+ */
+final class DatabaseStatus {
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+    private final Autoscaling autoscaling;
+    private final LongSupplier sequenceNumber;
+
+    /** The number of client connections, as the pools last reported it. */
+    private int connections;
+
+    DatabaseStatus(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            PoolsChild pools,
+            QuorumChild quorum,
+            ClientDemand demand,
+            StorageProgress storage,
+            Autoscaling autoscaling,
+            LongSupplier sequenceNumber) {
+        this.actor = actor;
+        this.requests = requests;
+        this.pools = pools;
+        this.quorum = quorum;
+        this.demand = demand;
+        this.storage = storage;
+        this.autoscaling = autoscaling;
+        this.sequenceNumber = sequenceNumber;
+    }
+
+    /** Asks the pools and the quorum for current values. {@link #onInspected} then replies. */
+    void onDescribe(ActorRef<DatabaseReply> replyTo) {
+        CompletionStage<Optional<Lsn>> end = quorum.position();
+        actor.context()
+                .pipeToSelf(
+                        pools.activity().thenCombine(end, (activity, lsn) -> new Inspected(replyTo, activity, lsn)),
+                        (inspected, failure) -> inspected == null
+                                ? new Inspected(replyTo, Optional.empty(), Optional.empty())
+                                : inspected);
+    }
+
+    void onInspected(Existing database, Inspected inspected) {
+        connections = inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
+        inspected.end().ifPresent(storage::onWalEnd);
+        inspected.replyTo().tell(new DatabaseReply.Described(view(database)));
+    }
+
+    DatabaseReply accepted(Existing database) {
+        return new DatabaseReply.Accepted(view(database), sequenceNumber());
+    }
+
+    /** Returns {@code step}, followed by the reply that the request was accepted, with the state after the step. */
+    Step.Go acceptAfter(Step.Go step, ActorRef<DatabaseReply> replyTo) {
+        return step.andThen(state -> replyTo.tell(accepted(state)));
+    }
+
+    DatabaseView view(Existing database) {
+        LiveStatus live = new LiveStatus(
+                storage.reported(),
+                demand.lastUsed(),
+                connections,
+                demand.isWakeDeferred(),
+                quorum.whyCommitsWait().or(requests::lastFailure),
+                autoscaling.lastDecision());
+        return live.view(database, actor.services().workerId(), actor.services().enforced());
+    }
+
+    /** Returns the number of the last persisted event, by which the catalog orders views. */
+    long sequenceNumber() {
+        return sequenceNumber.getAsLong();
+    }
+}

@@ -22,7 +22,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
@@ -41,7 +40,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -92,15 +90,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * again later.
      */
     private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
-
-    /**
-     * For so long at most the catalog does not hear that a client has woken its database: most wakes are over sooner. Its commits would take the
-     * processors from the start that the client waits for.
-     */
-    private static final Duration WAKE_UNTOLD = Duration.ofMillis(200);
-
-    /** Time after which a projection that failed is repeated. */
-    private static final Duration PROJECT_AGAIN = Duration.ofSeconds(2);
 
     public sealed interface Command {}
 
@@ -190,7 +179,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** The answer to request number {@code request}, or the failure to get one in time. */
     record Answered<T>(long request, Outcome<T> outcome) implements Command {}
 
-    private record Projected(Outcome<Done> outcome) implements Command {}
+    record Projected(Outcome<Done> outcome) implements Command {}
 
     record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
             implements Command {}
@@ -220,6 +209,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Handoff handoff;
     private Autoscaling autoscaling;
     private DatabaseStatus status;
+    private CatalogProjection projection;
     private Boot boot;
     private Creation creation;
     private Removal removal;
@@ -303,6 +293,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 storage,
                 autoscaling,
                 () -> lastSequenceNumber(actor.context()));
+        projection = new CatalogProjection(actor, demand, storage, status, stateChanges);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
@@ -434,7 +425,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
             case QuorumTerminated dead -> onQuorumTerminated(database, dead);
             case Answered<?> answered -> onAnswered(database, answered);
-            case Projected projected -> onProjected(database, projected);
+            case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
             case DeleteInspected inspected -> onDeleteInspected(database, inspected);
             case DemandInspected inspected -> onDemandInspected(database, inspected);
@@ -951,7 +942,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onRecovered(Existing database) {
         life.settled = true;
-        project(database);
+        projection.project(database);
         return switch (database.lifecycle()) {
             case CREATING -> {
                 creation.goOn(database);
@@ -1016,8 +1007,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case PASSIVATE -> runNow(() -> pools.inspectActivity(PassivationInspected::new));
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> askQuorumAgain(database));
-            case TELL_WAKE -> runNow(() -> tellCatalog(database));
-            case PROJECT -> runNow(() -> project(database));
+            case TELL_WAKE -> runNow(() -> projection.publish(database));
+            case PROJECT -> runNow(() -> projection.project(database));
         };
     }
 
@@ -1080,32 +1071,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             boot.prepareAhead(database, advanced);
         }
         storage.tellPageserver(database);
-        return advanced.over() ? measured(database) : Effect().none();
-    }
-
-    /**
-     * Writes what is new, but not where clients would wait for that: the next time, or the generation's end, does. A running database
-     * writes it only once the catalog, which is where the journal is, has taken it: it must not wait for a journal that is away.
-     */
-    private Effect<DatabaseEvent, DatabaseState> measured(Existing database) {
-        return switch (database.lifecycle()) {
-            case STOPPED, ERROR -> writeMeasures(database);
-            case READY ->
-                runNow(() -> {
-                    life.measuresDue = true;
-                    project(database);
-                });
-            case ABSENT, CREATING, BOOTING, STOPPING, DELETING, DELETED ->
-                Effect().none();
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> writeMeasures(Existing database) {
-        life.measuresDue = false;
-        Measures known = storage.known(database);
-        return known.equals(database.measures())
-                ? Effect().none()
-                : persist(database, "measured", new TimelineMeasured(known, demand.lastUsed(), actor.now()));
+        return advanced.over()
+                ? perform(database, projection.onMeasured(database))
+                : Effect().none();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onPageserver(Existing database, PageserverReply reply) {
@@ -1113,12 +1081,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return ignoreStale(reply);
         }
         storage.onSnapshot(snapshot);
-        return measured(database);
+        return perform(database, projection.onMeasured(database));
     }
 
     private Effect<DatabaseEvent, DatabaseState> onWaiting(Existing database, QuorumEvent.Waiting waiting) {
         quorum.onWaiting(waiting);
-        return runNow(() -> project(database));
+        return runNow(() -> projection.project(database));
     }
 
     /** Its commits would wait for ever. The next generation has everything that it acknowledged. */
@@ -1239,42 +1207,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     // ---- projection ---------------------------------------------------------------------------------------------
 
-    /** Best effort, repeated until it works: whoever needs the truth asks the actor. */
-    private void project(DatabaseState state) {
-        if (!(state instanceof Existing database)) {
-            return;
-        }
-        if (life.projecting) {
-            life.projectAgain = true;
-            return;
-        }
-        life.projecting = true;
-        life.projectAgain = false;
-        CompletionStage<Done> written = Outcome.attempt(
-                () -> actor.services().catalog().project(status.view(database), lastSequenceNumber(actor.context())));
-        actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onProjected(Existing database, Projected projected) {
-        life.projecting = false;
-        switch (projected.outcome()) {
-            case Outcome.Ok<Done> ok -> {
-                if (life.projectAgain) {
-                    project(database);
-                } else if (life.measuresDue
-                        && database.lifecycle() == Lifecycle.READY
-                        && !database.scaleState().frozen()) {
-                    return writeMeasures(database);
-                }
-            }
-            case Outcome.Failed<Done> failed -> {
-                actor.log().warn("catalog not written: again_in={} reason={}", PROJECT_AGAIN, failed.reason());
-                actor.timers().start(Timer.PROJECT, PROJECT_AGAIN);
-            }
-        }
-        return Effect().none();
-    }
-
     // ---- helpers ------------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
@@ -1299,26 +1231,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(
             DatabaseState before, String reason, DatabaseEvent... events) {
-        return Effect().persist(List.of(events)).thenRun((DatabaseState after) -> {
-            stateChanges.note(before, after, List.of(events), reason);
-            if (isWakeOfClient(before, after)) {
-                actor.timers().start(Timer.TELL_WAKE, WAKE_UNTOLD);
-            } else {
-                tellCatalog(after);
-            }
-        });
-    }
-
-    private boolean isWakeOfClient(DatabaseState before, DatabaseState after) {
-        return before.lifecycle() == Lifecycle.STOPPED
-                && after.lifecycle() == Lifecycle.BOOTING
-                && demand.wantedSince().isPresent();
-    }
-
-    private void tellCatalog(DatabaseState state) {
-        actor.timers().cancel(Timer.TELL_WAKE);
-        stateChanges.announce();
-        project(state);
+        List<DatabaseEvent> all = List.of(events);
+        return Effect()
+                .persist(all)
+                .thenRun((DatabaseState after) -> projection.onPersisted(before, after, all, reason));
     }
 
     private Effect<DatabaseEvent, DatabaseState> answer(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {

@@ -11,13 +11,6 @@ final class Life {
     /** Sharding wants this actor gone. */
     boolean leaving;
 
-    /** Catalog writes: at most one is under way; {@code projectAgain} if something changed meanwhile. */
-    boolean projecting;
-
-    boolean projectAgain;
-    /** Measures of a running database are to be written when the catalog has answered. */
-    boolean measuresDue;
-
     /** A stop that waits for the end of a handoff, or for the Safekeepers of a writer that clients are using already. */
     Optional<StopCause> stopLater = Optional.empty();
 

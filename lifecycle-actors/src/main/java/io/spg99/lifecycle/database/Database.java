@@ -211,6 +211,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private DatabaseStatus status;
     private CatalogProjection projection;
     private Boot boot;
+    private Passivation passivation;
     private Creation creation;
     private Removal removal;
     private Life life;
@@ -295,6 +296,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 () -> lastSequenceNumber(actor.context()));
         projection = new CatalogProjection(actor, demand, storage, status, stateChanges);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
+        passivation = new Passivation(actor, pools, shard);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -429,7 +431,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
             case DeleteInspected inspected -> onDeleteInspected(database, inspected);
             case DemandInspected inspected -> onDemandInspected(database, inspected);
-            case PassivationInspected inspected -> onPassivationInspected(database, inspected);
+            case PassivationInspected inspected -> perform(database, passivation.onInspected(database, inspected));
             case Elapsed elapsed -> onElapsed(database, elapsed.timer());
         };
     }
@@ -804,7 +806,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         } else if (demand.isWakeDeferred()) {
             actor.tellSelf(Wake.INSTANCE);
         } else {
-            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+            passivation.schedule();
         }
     }
 
@@ -864,7 +866,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                             .catalog()
                             .remove(actor.id())); // a row that stays is found by the Reconciler
                     delete.replyTo().tell(new DatabaseReply.NotFound());
-                    passivate();
+                    passivation.passivate();
                 });
     }
 
@@ -929,14 +931,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
         return persist(database, "nothing is left of it", new DatabaseDeleted(actor.now()))
-                .thenRun(this::passivate);
+                .thenRun(passivation::passivate);
     }
 
     // ---- recovery, passivation, children ------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> settled() {
         life.settled = true;
-        actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+        passivation.schedule();
         return Effect().unstashAll();
     }
 
@@ -969,25 +971,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    private Effect<DatabaseEvent, DatabaseState> onPassivationInspected(
-            Existing database, PassivationInspected inspected) {
-        if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
-            return ignoreStale(inspected);
-        }
-        if (pools.mayBeInUse(inspected.activity())) {
-            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
-        } else {
-            passivate();
-        }
-        return Effect().none();
-    }
-
-    private void passivate() {
-        shard.tell(new ClusterSharding.Passivate<>(actor.context().getSelf()));
-    }
-
     private Effect<DatabaseEvent, DatabaseState> onElapsedAsleep(Elapsed elapsed) {
-        return elapsed.timer() == Timer.PASSIVATE ? runNow(this::passivate) : ignoreStale(elapsed);
+        return elapsed.timer() == Timer.PASSIVATE ? runNow(passivation::passivate) : ignoreStale(elapsed);
     }
 
     private Effect<DatabaseEvent, DatabaseState> onElapsed(Existing database, Timer timer) {
@@ -1004,7 +989,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         : ignoreStale(timer);
             case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : ignoreStale(timer);
             case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
-            case PASSIVATE -> runNow(() -> pools.inspectActivity(PassivationInspected::new));
+            case PASSIVATE -> runNow(passivation::onDue);
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> askQuorumAgain(database));
             case TELL_WAKE -> runNow(() -> projection.publish(database));

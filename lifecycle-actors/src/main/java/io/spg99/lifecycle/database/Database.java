@@ -6,7 +6,6 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
-import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -19,12 +18,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
-import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
-import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
@@ -81,15 +76,6 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 public final class Database extends EventSourcedBehavior<Database.Command, DatabaseEvent, DatabaseState> {
 
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Database");
-
-    /** For transactions that run when the database leaves its node. */
-    private static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
-
-    /**
-     * A Gateway's word that was passed on this recently may not have been seen by the pools when they said Idle. They say it
-     * again later.
-     */
-    private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
 
     public sealed interface Command {}
 
@@ -212,6 +198,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private CatalogProjection projection;
     private Boot boot;
     private Passivation passivation;
+    private Stopping stopping;
     private Creation creation;
     private Removal removal;
     private Life life;
@@ -297,6 +284,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         projection = new CatalogProjection(actor, demand, storage, status, stateChanges);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         passivation = new Passivation(actor, pools, shard);
+        stopping = new Stopping(
+                actor, requests, computes, pools, demand, storage, handoff, boot, status, passivation, meter);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -407,7 +396,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
             case Look look -> onLook(database, look);
             case Start start -> onStart(database, start);
-            case Stop stop -> onStop(database, stop);
+            case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> onChange(database, change);
             case Scale scale -> onScale(database, scale);
             case Delete delete -> onDelete(database, delete);
@@ -415,7 +404,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Leave leave -> onLeave(database);
             case Recovered recovered -> onRecovered(database);
             case Wake wake -> onWake(database);
-            case Idle idle -> onIdle(database, idle);
+            case Idle idle -> perform(database, stopping.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> onGeneration(database, event.event());
             case FromQuorum event -> onQuorum(database, event.event());
@@ -457,13 +446,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void created(Existing database) {
         creation.answer(status.accepted(database));
-        asleep();
+        stopping.onStopped();
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onStart(Existing database, Start start) {
-        if (life.leaving) {
+        if (stopping.isLeaving()) {
             return answer(start.replyTo(), new DatabaseReply.Unavailable("the database is moving to another node"));
         }
         return switch (database.lifecycle()) {
@@ -477,7 +466,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 yield answer(start.replyTo(), status.accepted(database));
             }
             case BOOTING, READY -> {
-                life.stopLater = Optional.empty();
+                stopping.cancelDeferred();
                 yield answer(start.replyTo(), status.accepted(database));
             }
             case CREATING -> answer(start.replyTo(), new DatabaseReply.Conflict("the database is still being created"));
@@ -487,7 +476,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> onWake(Existing database) {
-        if (life.leaving) {
+        if (stopping.isLeaving()) {
             return ignoreStale(Wake.INSTANCE);
         }
         return switch (database.lifecycle()) {
@@ -576,139 +565,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
-        return life.stopLater.isPresent()
-                ? cancelBoot(database, life.stopLater.get())
-                : perform(database, boot.failed(database, reason, this::enterError));
+        return perform(
+                database,
+                stopping.cancelBootIfDeferred(database)
+                        .orElseGet(() -> boot.failed(database, reason, this::enterError)));
     }
 
     private void enterError(Existing database) {
         pools.refuseAfterFailedWake(database);
         actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
-        asleep();
+        stopping.onStopped();
     }
 
     // ---- stop and loss ------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onStop(Existing database, Stop stop) {
-        return switch (database.lifecycle()) {
-            case READY ->
-                database.scaleState().pastTheWriter()
-                        ? stopOnceReady(database, stop)
-                        : stopWriter(database, StopCause.REQUESTED)
-                                .thenRun((DatabaseState state) ->
-                                        stop.replyTo().tell(status.accepted((Existing) state)));
-            case BOOTING ->
-                boot.clientsAreIn()
-                        ? stopOnceReady(database, stop)
-                        : cancelBoot(database, StopCause.REQUESTED)
-                                .thenRun((DatabaseState state) ->
-                                        stop.replyTo().tell(status.accepted((Existing) state)));
-            case STOPPED -> {
-                if (demand.isWakeDeferred()) {
-                    actor.timers().cancel(Timer.RETRY);
-                    demand.clearDeferredWake();
-                    pools.refuseWaiting(database);
-                }
-                yield answer(stop.replyTo(), status.accepted(database));
-            }
-            case STOPPING, ERROR -> answer(stop.replyTo(), status.accepted(database));
-            case CREATING -> answer(stop.replyTo(), new DatabaseReply.Conflict("the database is still being created"));
-            case DELETING -> answer(stop.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
-            case ABSENT, DELETED -> answer(stop.replyTo(), new DatabaseReply.NotFound());
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> stopOnceReady(Existing database, Stop stop) {
-        stopOnceReady(StopCause.REQUESTED);
-        return answer(stop.replyTo(), status.accepted(database));
-    }
-
-    /**
-     * A writer that changes, or that clients use while its Safekeepers have not attached yet, cannot be stopped in order: killed
-     * instead, it would leave WAL that is in no snapshot before the next wake. So it is stopped when it is ready, which
-     * takes a moment, or when its time is up.
-     */
-    private void stopOnceReady(StopCause cause) {
-        life.stopLater = Optional.of(cause);
-        startStopDeadline(cause);
-    }
-
-    private void startStopDeadline(StopCause cause) {
-        actor.timers()
-                .start(
-                        Timer.STOP_DEADLINE,
-                        cause == StopCause.MOVING
-                                ? actor.timings().leaveDeadline()
-                                : actor.timings().stopDeadline());
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onStopDeadline(Existing database) {
-        return switch (database.lifecycle()) {
-            case STOPPING -> runNow(computes::killWriter);
-            case BOOTING ->
-                life.stopLater.isPresent()
-                        ? cancelBoot(database, life.stopLater.get())
-                        : ignoreStale(Timer.STOP_DEADLINE);
-            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED -> ignoreStale(Timer.STOP_DEADLINE);
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onIdle(Existing database, Idle idle) {
-        Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
-        Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
-        boolean usedMeanwhile = demand.lastUsed()
-                .filter(used -> used.plus(crossing).isAfter(actor.now()))
-                .isPresent();
-        if (database.lifecycle() != Lifecycle.READY
-                || idle.generation() != database.generation()
-                || database.scaleState().pastTheWriter()
-                || usedMeanwhile) {
-            return ignoreStale(idle);
-        }
-        return stopWriter(database, StopCause.IDLE);
-    }
-
-    private EffectBuilder<DatabaseEvent, DatabaseState> stopWriter(Existing database, StopCause cause) {
-        return persist(database, "stop: cause=" + cause, new StoppingStarted(database.generation(), cause, actor.now()))
-                .thenRun((DatabaseState state) -> {
-                    meter.ends(
-                            database.generation(),
-                            actor.services().profiles().apply(database.runningProfile()),
-                            storage.known(database).storedBytes(),
-                            actor.now());
-                    handoff.over();
-                    demand.clearInterrupted();
-                    life.stopLater = Optional.empty();
-                    pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
-                    computes.tellWriter(GenerationCommand.Stop.INSTANCE);
-                    startStopDeadline(cause);
-                });
-    }
-
-    private static LeaseEvent.Reason reasonFor(StopCause cause) {
-        return cause == StopCause.MOVING ? LeaseEvent.Reason.WRITER_LOST : LeaseEvent.Reason.STOPPED;
-    }
-
-    private EffectBuilder<DatabaseEvent, DatabaseState> cancelBoot(Existing database, StopCause cause) {
-
-        pools.tell(new PoolsCommand.WriterGone(reasonFor(cause)));
-        if (cause == StopCause.REQUESTED) {
-            pools.refuseWaiting(database);
-        }
-
-        boot.forget();
-        demand.clearDeferredWake();
-        requests.abandon();
-        actor.timers().cancel(Timer.BOOT_DEADLINE);
-        actor.timers().cancel(Timer.RETRY);
-        StoppingStarted stopping = new StoppingStarted(database.generation(), cause, actor.now());
-        if (computes.hasWriter()) {
-            return persist(database, "start cancelled: cause=" + cause, stopping)
-                    .thenRun(computes::killWriter);
-        }
-        return persist(database, "start cancelled: cause=" + cause, stopping, ended(database, true, "start cancelled"))
-                .thenRun((DatabaseState state) -> asleep());
-    }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationTerminated(Existing database, GenerationTerminated dead) {
         if (computes.isCandidate(dead.generation())) {
@@ -732,8 +601,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING -> attemptFailed(database, ended.reason());
             case READY -> onWriterEnded(database, ended);
             case STOPPING ->
-                persist(database, "writer ended", ended(database, true, ended.reason()))
-                        .thenRun((DatabaseState state) -> asleep());
+                persist(database, "writer ended", stopping.generationEnded(database, true, ended.reason()))
+                        .thenRun((DatabaseState state) -> stopping.onStopped());
             case DELETING -> runNow(() -> removal.goOn(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
         };
@@ -754,11 +623,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         life.shortLives = shortLife ? life.shortLives + 1 : 0;
         demand.markInterrupted();
         handoff.over();
-        return persist(database, "writer lost: " + reason, ended(database, false, reason))
+        return persist(database, "writer lost: " + reason, stopping.generationEnded(database, false, reason))
                 .thenRun((DatabaseState state) -> {
                     pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity));
                     pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
-                    asleep();
+                    stopping.onStopped();
                 });
     }
 
@@ -786,74 +655,21 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return persist(
                         database,
                         "nobody waits any longer",
-                        ended(database, false, requests.lastFailure().orElse("the quorum could not be reached")))
-                .thenRun((DatabaseState state) -> asleep());
-    }
-
-    private GenerationEnded ended(Existing database, boolean orderly, String reason) {
-        Optional<Measures> heard =
-                storage.reported().equals(Measures.NONE) ? Optional.empty() : Optional.of(storage.reported());
-        return new GenerationEnded(database.generation(), orderly, reason, demand.lastUsed(), heard, actor.now());
-    }
-
-    /** There is no writer now and nothing is being done about it: wake, leave, or wait for what comes. */
-    private void asleep() {
-        computes.clearReady();
-        life.stopLater = Optional.empty();
-        requests.clearFailures();
-        if (life.leaving) {
-            actor.tellSelf(Leave.INSTANCE);
-        } else if (demand.isWakeDeferred()) {
-            actor.tellSelf(Wake.INSTANCE);
-        } else {
-            passivation.schedule();
-        }
+                        stopping.generationEnded(
+                                database, false, requests.lastFailure().orElse("the quorum could not be reached")))
+                .thenRun((DatabaseState state) -> stopping.onStopped());
     }
 
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
-        life.leaving = true;
-        demand.clearDeferredWake();
-        return switch (database.lifecycle()) {
-            case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> Effect().stop();
-            case BOOTING -> {
-                leaveInTime();
-                yield boot.clientsAreIn()
-                        ? runNow(() -> stopOnceReady(StopCause.MOVING))
-                        : cancelBoot(database, StopCause.MOVING);
-            }
-            case READY -> {
-                leaveInTime();
-                yield drainOrStop(database);
-            }
-            case STOPPING -> runNow(this::leaveInTime);
-        };
+        Optional<Step.Go> stop = stopping.onLeave(database);
+        return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
     }
 
-    /**
-     * Transactions that run may finish, and new ones wait for the next writer: the freeze ends with this one, not before it. Sessions that are
-     * somebody's own would only be held up.
-     */
-    private Effect<DatabaseEvent, DatabaseState> drainOrStop(Existing database) {
-        if (!pools.exists() || database.spec().tunables().poolMode() == PoolMode.SESSION) {
-            return stopWriter(database, StopCause.MOVING);
-        }
-        return runNow(() -> {
-            Duration longest = LEAVE_DRAIN.plus(actor.timings().leaveDeadline());
-            pools.freeze(database, longest);
-            actor.timers().start(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
-        });
-    }
-
+    /** Both leaving the node and a handoff freeze the pools. */
     private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
-        return life.leaving && database.lifecycle() == Lifecycle.READY
-                ? stopWriter(database, StopCause.MOVING)
+        return stopping.isDraining(database)
+                ? perform(database, stopping.onDrained(database))
                 : take(database, handoff.onFreeze(database, event));
-    }
-
-    /** The children are stopped with this actor, whatever they are still doing then. */
-    private void leaveInTime() {
-        actor.timers()
-                .start(Timer.LEAVE_DEADLINE, actor.timings().leaveDeadline().multipliedBy(2));
     }
 
     // ---- deletion -----------------------------------------------------------------------------------------------
@@ -958,14 +774,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 persist(
                                 database,
                                 "recovered without a writer",
-                                ended(database, false, "the actor that owned the writer was lost"))
-                        .thenRun((DatabaseState state) -> asleep())
+                                stopping.generationEnded(database, false, "the actor that owned the writer was lost"))
+                        .thenRun((DatabaseState state) -> stopping.onStopped())
                         .thenUnstashAll();
             case ABSENT, STOPPED, ERROR, DELETED -> {
                 if (database.generation() > TimelineBase.CREATION) {
                     boot.mayHaveSkipped();
                 }
-                asleep();
+                stopping.onStopped();
                 yield Effect().unstashAll();
             }
         };
@@ -981,13 +797,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOT_DEADLINE ->
                 database.lifecycle() == Lifecycle.BOOTING ? perform(database, boot.onDeadline()) : ignoreStale(timer);
             case FOLLOW -> runNow(() -> boot.onFollowNow(database));
-            case STOP_DEADLINE -> onStopDeadline(database);
+            case STOP_DEADLINE -> perform(database, stopping.onDeadline(database));
             case KILL_DEADLINE -> runNow(computes::onKillDeadline);
-            case LEAVE_DRAINED ->
-                life.leaving && database.lifecycle() == Lifecycle.READY
-                        ? stopWriter(database, StopCause.MOVING)
-                        : ignoreStale(timer);
-            case LEAVE_DEADLINE -> life.leaving ? Effect().stop() : ignoreStale(timer);
+            case LEAVE_DRAINED -> perform(database, stopping.onDrained(database));
+            case LEAVE_DEADLINE -> stopping.isLeaving() ? Effect().stop() : ignoreStale(timer);
             case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> runNow(passivation::onDue);
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
@@ -1002,7 +815,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case CREATING -> runNow(() -> creation.goOn(database));
             case DELETING -> runNow(() -> removal.goOn(database));
             case STOPPED ->
-                demand.isWakeDeferred() && !life.leaving
+                demand.isWakeDeferred() && !stopping.isLeaving()
                         ? perform(database, boot.start(database, "the writer before was short-lived"))
                         : ignoreStale(Timer.RETRY);
             case BOOTING ->
@@ -1052,7 +865,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         storage.onAdvanced(advanced);
         handoff.onAdvanced(database, advanced);
-        if (!life.leaving) {
+        if (!stopping.isLeaving()) {
             boot.prepareAhead(database, advanced);
         }
         storage.tellPageserver(database);
@@ -1142,16 +955,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     // ---- handoff ------------------------------------------------------------------------------------------------
 
+    /** A deferred stop comes before the next step of a handoff. */
     private Effect<DatabaseEvent, DatabaseState> onProceed(Existing database) {
-        if (life.stopLater.isPresent()
-                && database.lifecycle() == Lifecycle.READY
-                && !database.scaleState().pastTheWriter()) {
-            return stopWriter(database, life.stopLater.get());
+        Optional<Step.Go> stop = stopping.stopIfDue(database);
+        if (stop.isPresent()) {
+            return perform(database, stop.get());
         }
-        if (life.leaving) {
-            return ignoreStale(Proceed.INSTANCE);
-        }
-        return take(database, handoff.proceed(database));
+        return stopping.isLeaving() ? ignoreStale(Proceed.INSTANCE) : take(database, handoff.proceed(database));
     }
 
     private Effect<DatabaseEvent, DatabaseState> take(Existing database, Step step) {

@@ -174,7 +174,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             implements Command {}
 
     /** What the pools said about demand just after {@code generation} was lost, or while no quorum could be reached. */
-    private record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements Command {}
+    record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements Command {}
 
     record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
 
@@ -199,9 +199,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Boot boot;
     private Passivation passivation;
     private Stopping stopping;
+    private Failover failover;
     private Creation creation;
     private Removal removal;
-    private Life life;
+
+    /** False until {@link Recovered} has been handled. All other commands are stashed until then. */
+    private boolean recovered;
 
     public static Behavior<Command> create(
             String databaseId, ActorRef<ClusterSharding.ShardCommand> shard, DatabaseServices services) {
@@ -261,7 +264,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void makeParts() {
-        life = new Life();
+
         requests = new RetryingRequests(actor);
         ChildSpawner spawner = new ChildSpawner(actor.context());
         quorum = new QuorumChild(actor, spawner, requests);
@@ -286,6 +289,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         passivation = new Passivation(actor, pools, shard);
         stopping = new Stopping(
                 actor, requests, computes, pools, demand, storage, handoff, boot, status, passivation, meter);
+        failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -329,13 +333,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** After a journal failure this object lives on, while its children and timers do not. */
     private void begin() {
         makeParts();
+        recovered = false;
         actor.timers().cancelAll();
         actor.tellSelf(Recovered.INSTANCE);
     }
 
     @Override
     public CommandHandler<Command, DatabaseEvent, DatabaseState> commandHandler() {
-        return (state, command) -> life.settled || command instanceof Recovered
+        return (state, command) -> recovered || command instanceof Recovered
                 ? handle(state, command)
                 : Effect().stash();
     }
@@ -369,7 +374,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case Leave leave -> Effect().stop();
-            case Recovered recovered -> settled();
+            case Recovered signal -> settled();
             case Elapsed elapsed -> onElapsedAsleep(elapsed);
             case PassivationInspected inspected -> Effect().none();
             case Wake wake -> ignoreStale(command);
@@ -402,7 +407,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Delete delete -> onDelete(database, delete);
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
-            case Recovered recovered -> onRecovered(database);
+            case Recovered signal -> onRecovered(database);
             case Wake wake -> onWake(database);
             case Idle idle -> perform(database, stopping.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
@@ -411,7 +416,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case FromPageserver reply -> onPageserver(database, reply.reply());
             case FromFreeze event -> onFreeze(database, event.event());
             case Proceed proceed -> onProceed(database);
-            case HandoffElapsed elapsed -> take(database, handoff.onTimer(database, elapsed.timer()));
+            case HandoffElapsed elapsed -> performHandoff(database, handoff.onTimer(database, elapsed.timer()));
             case GenerationTerminated dead -> onGenerationTerminated(database, dead);
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
             case QuorumTerminated dead -> onQuorumTerminated(database, dead);
@@ -490,9 +495,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (actor.timers().isActive(Timer.RETRY)) {
             return ignoreStale(Wake.INSTANCE); // short lives: the timer wakes
         }
-        if (life.shortLives > 0) {
+        Optional<Duration> backOff = failover.backOff();
+        if (backOff.isPresent()) {
             demand.deferWake();
-            Duration wait = actor.timings().backOff(life.shortLives);
+            Duration wait = backOff.get();
             return runNow(() -> actor.timers().start(Timer.RETRY, wait));
         }
         return perform(database, boot.start(database, "somebody waits"));
@@ -519,8 +525,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationEvent.InLine waits -> runNow(boot::onInLine);
             case GenerationEvent.Accepting accepting -> perform(database, boot.onAccepting(database, accepting));
             case GenerationEvent.Configured configured -> perform(database, boot.onConfigured(database, configured));
-            case GenerationEvent.HandOverPrepared ready -> take(database, handoff.onHandOverPrepared(database, ready));
-            case GenerationEvent.HandedOver over -> take(database, handoff.onWriterEnded(database));
+            case GenerationEvent.HandOverPrepared ready ->
+                performHandoff(database, handoff.onHandOverPrepared(database, ready));
+            case GenerationEvent.HandedOver over -> performHandoff(database, handoff.onWriterEnded(database));
             case GenerationEvent.Load load -> perform(database, autoscaling.onLoad(database, load));
             case GenerationEvent.Figures figures -> runNow(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> onLogins(database, logins);
@@ -543,9 +550,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onCandidate(Existing database, GenerationEvent event) {
         return switch (event) {
-            case GenerationEvent.Followed followed -> take(database, handoff.onFollowed(database, followed));
-            case GenerationEvent.Accepting accepting -> take(database, handoff.onAccepting(database, accepting));
-            case GenerationEvent.Configured configured -> take(database, handoff.onConfigured(database, configured));
+            case GenerationEvent.Followed followed -> performHandoff(database, handoff.onFollowed(database, followed));
+            case GenerationEvent.Accepting accepting ->
+                performHandoff(database, handoff.onAccepting(database, accepting));
+            case GenerationEvent.Configured configured ->
+                performHandoff(database, handoff.onConfigured(database, configured));
             case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
             case GenerationEvent.InLine waits -> ignoreStale(waits);
             case GenerationEvent.HandOverPrepared ready -> ignoreStale(ready);
@@ -561,20 +570,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onCandidateEnded(Existing database, String reason) {
         computes.onCandidateEnded();
-        return take(database, handoff.onCandidateEnded(database, reason));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> attemptFailed(Existing database, String reason) {
-        return perform(
-                database,
-                stopping.cancelBootIfDeferred(database)
-                        .orElseGet(() -> boot.failed(database, reason, this::enterError)));
-    }
-
-    private void enterError(Existing database) {
-        pools.refuseAfterFailedWake(database);
-        actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
-        stopping.onStopped();
+        return performHandoff(database, handoff.onCandidateEnded(database, reason));
     }
 
     // ---- stop and loss ------------------------------------------------------------------------------------------
@@ -598,37 +594,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         actor.timers().cancel(Timer.KILL_DEADLINE);
         quorum.tell(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
-            case BOOTING -> attemptFailed(database, ended.reason());
-            case READY -> onWriterEnded(database, ended);
+            case BOOTING -> perform(database, failover.onEndedWhileBooting(database, ended.reason()));
+            case READY -> perform(database, failover.onEndedWhileReady(database, ended));
             case STOPPING ->
                 persist(database, "writer ended", stopping.generationEnded(database, true, ended.reason()))
                         .thenRun((DatabaseState state) -> stopping.onStopped());
             case DELETING -> runNow(() -> removal.goOn(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
         };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onWriterEnded(Existing database, GenerationEvent.Ended ended) {
-        return switch (database.scaleState()) {
-            case STOPPING_OLD -> take(database, handoff.onWriterEnded(database));
-            case STARTING_NEW -> ignoreStale(ended);
-            case STEADY, PREPARING, FREEZING, DRAINING, SWITCHING, COOLDOWN, FAILED ->
-                lost(database, computes.killReason().orElse(ended.reason()));
-        };
-    }
-
-    /** Asks who holds leases before those are revoked: if anybody does, the next generation is started at once. */
-    private Effect<DatabaseEvent, DatabaseState> lost(Existing database, String reason) {
-        boolean shortLife = computes.becameReadyWithin(actor.timings().shortLife());
-        life.shortLives = shortLife ? life.shortLives + 1 : 0;
-        demand.markInterrupted();
-        handoff.over();
-        return persist(database, "writer lost: " + reason, stopping.generationEnded(database, false, reason))
-                .thenRun((DatabaseState state) -> {
-                    pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity));
-                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
-                    stopping.onStopped();
-                });
     }
 
     private Effect<DatabaseEvent, DatabaseState> onDemandInspected(Existing database, DemandInspected inspected) {
@@ -669,7 +642,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
         return stopping.isDraining(database)
                 ? perform(database, stopping.onDrained(database))
-                : take(database, handoff.onFreeze(database, event));
+                : performHandoff(database, handoff.onFreeze(database, event));
     }
 
     // ---- deletion -----------------------------------------------------------------------------------------------
@@ -753,13 +726,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- recovery, passivation, children ------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> settled() {
-        life.settled = true;
+        recovered = true;
         passivation.schedule();
         return Effect().unstashAll();
     }
 
     private Effect<DatabaseEvent, DatabaseState> onRecovered(Existing database) {
-        life.settled = true;
+        recovered = true;
         projection.project(database);
         return switch (database.lifecycle()) {
             case CREATING -> {
@@ -834,7 +807,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 return runNow(() -> boot.kill("its quorum was lost while it prepared"));
             }
             if (database.scaleState() == ScaleState.STARTING_NEW) {
-                return take(database, new Step.Lost("its quorum was lost while it took over"));
+                return performHandoff(database, new Step.Lost("its quorum was lost while it took over"));
             }
         }
         return Effect().none();
@@ -961,20 +934,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (stop.isPresent()) {
             return perform(database, stop.get());
         }
-        return stopping.isLeaving() ? ignoreStale(Proceed.INSTANCE) : take(database, handoff.proceed(database));
+        return stopping.isLeaving()
+                ? ignoreStale(Proceed.INSTANCE)
+                : performHandoff(database, handoff.proceed(database));
     }
 
-    private Effect<DatabaseEvent, DatabaseState> take(Existing database, Step step) {
-        if (database.lifecycle() != Lifecycle.READY) {
-            return ignoreStale(step);
-        }
-        return switch (step) {
-            case Step.Lost lost -> {
-                computes.abandonWriter();
-                yield lost(database, "handoff: " + lost.reason());
-            }
-            case Step.Go go -> perform(database, go);
-        };
+    private Effect<DatabaseEvent, DatabaseState> performHandoff(Existing database, Step step) {
+        return perform(database, failover.resolve(database, step));
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> perform(Existing database, Step.Go step) {
@@ -1017,7 +983,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         : Effect().none();
             case READY ->
                 handoff.asks()
-                        ? take(database, handoff.onQuorum(database, answered.outcome()))
+                        ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
                         : onFollowedAgain(answered.outcome());
             case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
             case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);

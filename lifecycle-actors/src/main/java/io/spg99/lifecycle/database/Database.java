@@ -200,6 +200,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Passivation passivation;
     private Stopping stopping;
     private Failover failover;
+    private Waking waking;
     private Creation creation;
     private Removal removal;
 
@@ -264,7 +265,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private void makeParts() {
-
         requests = new RetryingRequests(actor);
         ChildSpawner spawner = new ChildSpawner(actor.context());
         quorum = new QuorumChild(actor, spawner, requests);
@@ -290,6 +290,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         stopping = new Stopping(
                 actor, requests, computes, pools, demand, storage, handoff, boot, status, passivation, meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
+        waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
         creation = new Creation(requests, quorum, actor.services(), this::created);
         removal = new Removal(requests, quorum, actor.services());
     }
@@ -400,7 +401,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Create create -> onCreateAgain(database, create);
             case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
             case Look look -> onLook(database, look);
-            case Start start -> onStart(database, start);
+            case Start start -> perform(database, waking.onStart(database, start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> onChange(database, change);
             case Scale scale -> onScale(database, scale);
@@ -408,7 +409,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
-            case Wake wake -> onWake(database);
+            case Wake wake -> perform(database, waking.onWake(database));
             case Idle idle -> perform(database, stopping.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> onGeneration(database, event.event());
@@ -424,7 +425,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
             case DeleteInspected inspected -> onDeleteInspected(database, inspected);
-            case DemandInspected inspected -> onDemandInspected(database, inspected);
+            case DemandInspected inspected -> perform(database, waking.onDemandInspected(database, inspected));
             case PassivationInspected inspected -> perform(database, passivation.onInspected(database, inspected));
             case Elapsed elapsed -> onElapsed(database, elapsed.timer());
         };
@@ -455,54 +456,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onStart(Existing database, Start start) {
-        if (stopping.isLeaving()) {
-            return answer(start.replyTo(), new DatabaseReply.Unavailable("the database is moving to another node"));
-        }
-        return switch (database.lifecycle()) {
-            case STOPPED, ERROR ->
-                perform(database, boot.start(database, "start requested")).thenRun((DatabaseState state) -> {
-                    pools.tell(PoolsCommand.Admit.INSTANCE);
-                    start.replyTo().tell(status.accepted((Existing) state));
-                });
-            case STOPPING -> {
-                demand.deferWake();
-                yield answer(start.replyTo(), status.accepted(database));
-            }
-            case BOOTING, READY -> {
-                stopping.cancelDeferred();
-                yield answer(start.replyTo(), status.accepted(database));
-            }
-            case CREATING -> answer(start.replyTo(), new DatabaseReply.Conflict("the database is still being created"));
-            case DELETING -> answer(start.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
-            case ABSENT, DELETED -> answer(start.replyTo(), new DatabaseReply.NotFound());
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onWake(Existing database) {
-        if (stopping.isLeaving()) {
-            return ignoreStale(Wake.INSTANCE);
-        }
-        return switch (database.lifecycle()) {
-            case STOPPED, ERROR -> wakeNowOrSoon(database);
-            case CREATING, STOPPING -> runNow(() -> demand.deferWake());
-            case ABSENT, BOOTING, READY, DELETING, DELETED -> ignoreStale(Wake.INSTANCE);
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> wakeNowOrSoon(Existing database) {
-        if (actor.timers().isActive(Timer.RETRY)) {
-            return ignoreStale(Wake.INSTANCE); // short lives: the timer wakes
-        }
-        Optional<Duration> backOff = failover.backOff();
-        if (backOff.isPresent()) {
-            demand.deferWake();
-            Duration wait = backOff.get();
-            return runNow(() -> actor.timers().start(Timer.RETRY, wait));
-        }
-        return perform(database, boot.start(database, "somebody waits"));
-    }
 
     private Effect<DatabaseEvent, DatabaseState> onGeneration(Existing database, GenerationEvent event) {
         if (event instanceof GenerationEvent.Logged logged) {
@@ -602,35 +555,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case DELETING -> runNow(() -> removal.goOn(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
         };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onDemandInspected(Existing database, DemandInspected inspected) {
-        boolean inUse = PoolsChild.isInUse(inspected.activity());
-        if (inspected.generation() != database.generation()) {
-            return ignoreStale(inspected);
-        }
-        return switch (database.lifecycle()) {
-            case STOPPED -> inUse ? onWake(database) : runNow(() -> demand.clearInterrupted());
-            case BOOTING ->
-                boot.awaitsQuorum()
-                        ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
-                        : ignoreStale(inspected);
-            case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(inspected);
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> retryOrGiveUp(Existing database, boolean inUse) {
-        if (boot.goesOn(database, inUse)) {
-            return Effect().none();
-        }
-        computes.abandonWriter();
-        boot.forget();
-        return persist(
-                        database,
-                        "nobody waits any longer",
-                        stopping.generationEnded(
-                                database, false, requests.lastFailure().orElse("the quorum could not be reached")))
-                .thenRun((DatabaseState state) -> stopping.onStopped());
     }
 
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
@@ -787,15 +711,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (database.lifecycle()) {
             case CREATING -> runNow(() -> creation.goOn(database));
             case DELETING -> runNow(() -> removal.goOn(database));
-            case STOPPED ->
-                demand.isWakeDeferred() && !stopping.isLeaving()
-                        ? perform(database, boot.start(database, "the writer before was short-lived"))
-                        : ignoreStale(Timer.RETRY);
-            case BOOTING ->
-                boot.awaitsQuorum()
-                        ? runNow(() ->
-                                pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
-                        : perform(database, boot.onRetry(database));
+            case STOPPED -> perform(database, waking.onRetryWhileStopped(database));
+            case BOOTING -> perform(database, waking.onRetryWhileBooting(database));
             case ABSENT, READY, STOPPING, ERROR, DELETED -> ignoreStale(Timer.RETRY);
         };
     }

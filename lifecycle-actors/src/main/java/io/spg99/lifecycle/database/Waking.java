@@ -1,0 +1,133 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.DemandInspected;
+import io.spg99.lifecycle.database.Database.Wake;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Decides whether and when a database gets a writer: on request, for a waiting client, and after a writer was lost.
+ * {@link Boot} then starts that writer.
+ */
+final class Waking {
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final Failover failover;
+
+    Waking(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            Boot boot,
+            DatabaseStatus status,
+            Stopping stopping,
+            Failover failover) {
+        this.actor = actor;
+        this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.boot = boot;
+        this.status = status;
+        this.stopping = stopping;
+        this.failover = failover;
+    }
+
+    Step.Go onStart(Existing database, ActorRef<DatabaseReply> replyTo) {
+        if (stopping.isLeaving()) {
+            return Step.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED, ERROR -> status.acceptAfter(startOnRequest(database), replyTo);
+            case STOPPING -> status.acceptAfter(Step.act(demand::deferWake), replyTo);
+            case BOOTING, READY -> status.acceptAfter(Step.act(stopping::cancelDeferred), replyTo);
+            case CREATING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
+            case DELETING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, DELETED -> Step.reply(replyTo, new DatabaseReply.NotFound());
+        };
+    }
+
+    /** The pools may still be refusing clients after a failed wake. A request ends that pause. */
+    private Step.Go startOnRequest(Existing database) {
+        return boot.start(database, "start requested").andThen(state -> pools.tell(PoolsCommand.Admit.INSTANCE));
+    }
+
+    Step.Go onWake(Existing database) {
+        if (stopping.isLeaving()) {
+            return actor.ignoreStale(Wake.INSTANCE);
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED, ERROR -> startNowOrAfterBackOff(database);
+            case CREATING, STOPPING -> Step.act(demand::deferWake);
+            case ABSENT, BOOTING, READY, DELETING, DELETED -> actor.ignoreStale(Wake.INSTANCE);
+        };
+    }
+
+    private Step.Go startNowOrAfterBackOff(Existing database) {
+        if (actor.timers().isActive(Timer.RETRY)) {
+            return actor.ignoreStale(Wake.INSTANCE); // A back-off is running, and its timer wakes the database.
+        }
+        Optional<Duration> backOff = failover.backOff();
+        if (backOff.isPresent()) {
+            demand.deferWake();
+            return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));
+        }
+        return boot.start(database, "somebody waits");
+    }
+
+    /** The back-off after a short-lived writer is over. */
+    Step.Go onRetryWhileStopped(Existing database) {
+        return demand.isWakeDeferred() && !stopping.isLeaving()
+                ? boot.start(database, "the writer before was short-lived")
+                : actor.ignoreStale(Timer.RETRY);
+    }
+
+    /** Makes the next attempt. If the quorum was unreachable, it first asks whether clients are still waiting. */
+    Step.Go onRetryWhileBooting(Existing database) {
+        return boot.awaitsQuorum()
+                ? Step.act(
+                        () -> pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
+                : boot.onRetry(database);
+    }
+
+    Step.Go onDemandInspected(Existing database, DemandInspected inspected) {
+        if (inspected.generation() != database.generation()) {
+            return actor.ignoreStale(inspected);
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED ->
+                PoolsChild.isInUse(inspected.activity()) ? onWake(database) : Step.act(demand::clearInterrupted);
+            case BOOTING ->
+                boot.awaitsQuorum()
+                        ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
+                        : actor.ignoreStale(inspected);
+            case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(inspected);
+        };
+    }
+
+    private Step.Go retryOrGiveUp(Existing database, boolean inUse) {
+        if (boot.goesOn(database, inUse)) {
+            return Step.NOTHING;
+        }
+        computes.abandonWriter();
+        boot.forget();
+        String reason = requests.lastFailure().orElse("the quorum could not be reached");
+        return Step.go(
+                "nobody waits any longer",
+                state -> stopping.onStopped(),
+                stopping.generationEnded(database, false, reason));
+    }
+}

@@ -8,66 +8,96 @@ import io.spg99.storage.quorum.QuorumReply;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Part of the Database actor: makes a database's base, then its timeline at the Safekeepers. Each is persisted, so that a next life goes on with the rest. */
+/**
+ * Creates a database: first its base image, then its timeline on the Safekeepers. Each step is persisted, so an actor
+ * that recovers continues with the rest.
+ */
 final class Creation {
 
-    /** Those who wait for a creation at the same time: one API request, and its repetitions. */
-    private static final int MAX_CREATORS = 16;
+    /** The most callers that may wait for a creation at the same time: one API request and its repetitions. */
+    private static final int MAX_CALLERS = 16;
 
+    private final DatabaseContext actor;
     private final RetryingRequests requests;
     private final QuorumChild quorum;
-    private final DatabaseServices services;
-    private final Consumer<Existing> done;
-    private final List<ActorRef<DatabaseReply>> creators = new ArrayList<>();
+    private final DatabaseStatus status;
+    private final Stopping stopping;
 
-    /** @param done told when it is written that the database is whole */
-    Creation(RetryingRequests requests, QuorumChild quorum, DatabaseServices services, Consumer<Existing> done) {
+    /** The callers that wait for the end of the creation. */
+    private final List<ActorRef<DatabaseReply>> callers = new ArrayList<>();
+
+    Creation(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            QuorumChild quorum,
+            DatabaseStatus status,
+            Stopping stopping) {
+        this.actor = actor;
         this.requests = requests;
         this.quorum = quorum;
-        this.services = services;
-        this.done = done;
+        this.status = status;
+        this.stopping = stopping;
     }
 
-    /** It waits for the {@link #answer}, unless too many do. */
-    void await(ActorRef<DatabaseReply> creator) {
-        if (creators.size() < MAX_CREATORS) {
-            creators.add(creator);
+    /** Begins once {@link DatabaseCreated} is persisted. */
+    void begin(Existing database, ActorRef<DatabaseReply> replyTo) {
+        addCaller(replyTo);
+        resume(database);
+    }
+
+    Step.Go onCreateAgain(Existing database, ActorRef<DatabaseReply> replyTo) {
+        return switch (database.lifecycle()) {
+            case CREATING -> Step.act(() -> addCaller(replyTo));
+            case DELETING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
+                Step.reply(replyTo, status.accepted(database));
+        };
+    }
+
+    private void addCaller(ActorRef<DatabaseReply> caller) {
+        if (callers.size() < MAX_CALLERS) {
+            callers.add(caller);
         } else {
-            creator.tell(new DatabaseReply.Unavailable("too many wait for this creation"));
+            caller.tell(new DatabaseReply.Unavailable("too many wait for this creation"));
         }
     }
 
-    void answer(DatabaseReply reply) {
-        creators.forEach(creator -> creator.tell(reply));
-        creators.clear();
+    void answerCallers(DatabaseReply reply) {
+        callers.forEach(caller -> caller.tell(reply));
+        callers.clear();
     }
 
-    /** Makes the first thing that is missing. */
-    void goOn(Existing database) {
+    /** Requests the first thing that is missing. */
+    void resume(Existing database) {
         database.begin()
                 .ifPresentOrElse(
                         quorum::create,
-                        () -> requests.ask(
-                                () -> services.timelines().make(database.spec().timeline())));
+                        () -> requests.ask(() -> actor.services()
+                                .timelines()
+                                .make(database.spec().timeline())));
     }
 
     Step.Go onAnswered(Outcome<?> outcome) {
-        Instant now = services.clock().instant();
+        Instant now = actor.now();
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
             return Step.go(
                     "base made",
                     database -> {
                         requests.clearFailures();
-                        goOn(database);
+                        resume(database);
                     },
                     BaseMade.of(base, now));
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {
-            return Step.go("timeline created", done, new TimelineCreated(now));
+            return Step.go("timeline created", this::onCreated, new TimelineCreated(now));
         }
         return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
+    }
+
+    private void onCreated(Existing database) {
+        answerCallers(status.accepted(database));
+        stopping.onStopped();
     }
 }

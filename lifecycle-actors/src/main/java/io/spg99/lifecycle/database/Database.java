@@ -291,7 +291,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 actor, requests, computes, pools, demand, storage, handoff, boot, status, passivation, meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
         waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
-        creation = new Creation(requests, quorum, actor.services(), this::created);
+        creation = new Creation(actor, requests, quorum, status, stopping);
         removal = new Removal(requests, quorum, actor.services());
     }
 
@@ -398,7 +398,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onExisting(Existing database, Command command) {
         return switch (command) {
-            case Create create -> onCreateAgain(database, create);
+            case Create create -> perform(database, creation.onCreateAgain(database, create.replyTo()));
             case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
             case Look look -> onLook(database, look);
             case Start start -> perform(database, waking.onStart(database, start.replyTo()));
@@ -435,24 +435,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onFirstCreate(Create create) {
         return persist(new Absent(), "created", new DatabaseCreated(create.spec(), actor.now()))
-                .thenRun((DatabaseState state) -> {
-                    creation.await(create.replyTo());
-                    creation.goOn((Existing) state);
-                });
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onCreateAgain(Existing database, Create create) {
-        return switch (database.lifecycle()) {
-            case CREATING -> runNow(() -> creation.await(create.replyTo()));
-            case DELETING -> answer(create.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
-            case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
-                answer(create.replyTo(), status.accepted(database));
-        };
-    }
-
-    private void created(Existing database) {
-        creation.answer(status.accepted(database));
-        stopping.onStopped();
+                .thenRun((DatabaseState state) -> creation.begin((Existing) state, create.replyTo()));
     }
 
     // ---- wake ---------------------------------------------------------------------------------------------------
@@ -619,7 +602,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> {
                     forgetPlans();
                     handoff.over();
-                    creation.answer(new DatabaseReply.Conflict("the database is being deleted"));
+                    creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));
 
                     pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
                     pools.refuseDuringDeletion();
@@ -660,7 +643,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         projection.project(database);
         return switch (database.lifecycle()) {
             case CREATING -> {
-                creation.goOn(database);
+                creation.resume(database);
                 yield Effect().unstashAll();
             }
             case DELETING -> {
@@ -709,7 +692,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onRetry(Existing database) {
         return switch (database.lifecycle()) {
-            case CREATING -> runNow(() -> creation.goOn(database));
+            case CREATING -> runNow(() -> creation.resume(database));
             case DELETING -> runNow(() -> removal.goOn(database));
             case STOPPED -> perform(database, waking.onRetryWhileStopped(database));
             case BOOTING -> perform(database, waking.onRetryWhileBooting(database));
@@ -799,7 +782,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** What the dead quorum was doing is asked of a new one. */
     private void askQuorumAgain(Existing database) {
         switch (database.lifecycle()) {
-            case CREATING -> creation.goOn(database);
+            case CREATING -> creation.resume(database);
             case BOOTING -> boot.onFollowNow(database);
             case READY -> {
                 if (!handoff.asks()) {

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
-import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -17,7 +16,6 @@ import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.model.Base;
@@ -170,7 +168,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
             implements Command {}
 
-    private record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
+    record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
             implements Command {}
 
     /** What the pools said about demand just after {@code generation} was lost, or while no quorum could be reached. */
@@ -292,7 +290,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
         waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
         creation = new Creation(actor, requests, quorum, status, stopping);
-        removal = new Removal(requests, quorum, actor.services());
+        removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
     }
 
     @Override
@@ -405,7 +403,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> onChange(database, change);
             case Scale scale -> onScale(database, scale);
-            case Delete delete -> onDelete(database, delete);
+            case Delete delete -> perform(database, removal.onDelete(database, delete));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
@@ -424,7 +422,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
-            case DeleteInspected inspected -> onDeleteInspected(database, inspected);
+            case DeleteInspected inspected -> perform(database, removal.onInspected(database, inspected));
             case DemandInspected inspected -> perform(database, waking.onDemandInspected(database, inspected));
             case PassivationInspected inspected -> perform(database, passivation.onInspected(database, inspected));
             case Elapsed elapsed -> onElapsed(database, elapsed.timer());
@@ -535,7 +533,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOPPING ->
                 persist(database, "writer ended", stopping.generationEnded(database, true, ended.reason()))
                         .thenRun((DatabaseState state) -> stopping.onStopped());
-            case DELETING -> runNow(() -> removal.goOn(database));
+            case DELETING -> runNow(() -> removal.resume(database));
             case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
         };
     }
@@ -566,65 +564,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 });
     }
 
-    private Effect<DatabaseEvent, DatabaseState> onDelete(Existing database, Delete delete) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(delete.replyTo(), status.accepted(database));
-        }
-        if (delete.force() || database.lifecycle() != Lifecycle.READY) {
-            return startDeletion(database, delete.replyTo());
-        }
-        return runNow(() -> pools.inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onDeleteInspected(Existing database, DeleteInspected inspected) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(inspected.replyTo(), status.accepted(database));
-        }
-        if (database.lifecycle() != Lifecycle.READY) {
-            return startDeletion(database, inspected.replyTo());
-        }
-        if (inspected.activity().isEmpty()) {
-            return answer(
-                    inspected.replyTo(),
-                    new DatabaseReply.Unavailable("it is not known now whether connections are active; try again"));
-        }
-        int connections = inspected.activity().get().connections();
-        return connections > 0
-                ? answer(
-                        inspected.replyTo(),
-                        new DatabaseReply.Conflict("the database has " + connections
-                                + " active connections: close them, or delete with force=true"))
-                : startDeletion(database, inspected.replyTo());
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> startDeletion(Existing database, ActorRef<DatabaseReply> replyTo) {
-        return persist(database, "deletion requested", new DeletionStarted(actor.now()))
-                .thenRun((DatabaseState state) -> {
-                    forgetPlans();
-                    handoff.over();
-                    creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));
-
-                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
-                    pools.refuseDuringDeletion();
-
-                    replyTo.tell(status.accepted((Existing) state));
-                    if (computes.hasWriter()) {
-                        computes.killWriter();
-                    } else {
-                        removal.goOn((Existing) state);
-                    }
-                });
-    }
-
-    private void forgetPlans() {
-        boot.forgetAll();
-        demand.clearDeferredWake();
-        requests.clearFailures();
-        requests.abandon();
-        List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
-                .forEach(actor.timers()::cancel);
-    }
-
     private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
         return persist(database, "nothing is left of it", new DatabaseDeleted(actor.now()))
                 .thenRun(passivation::passivate);
@@ -647,7 +586,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 yield Effect().unstashAll();
             }
             case DELETING -> {
-                removal.goOn(database);
+                removal.resume(database);
                 yield Effect().unstashAll();
             }
             case BOOTING, READY, STOPPING ->
@@ -693,7 +632,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onRetry(Existing database) {
         return switch (database.lifecycle()) {
             case CREATING -> runNow(() -> creation.resume(database));
-            case DELETING -> runNow(() -> removal.goOn(database));
+            case DELETING -> runNow(() -> removal.resume(database));
             case STOPPED -> perform(database, waking.onRetryWhileStopped(database));
             case BOOTING -> perform(database, waking.onRetryWhileBooting(database));
             case ABSENT, READY, STOPPING, ERROR, DELETED -> ignoreStale(Timer.RETRY);
@@ -791,7 +730,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             }
             case DELETING -> {
                 if (!computes.hasWriter()) {
-                    removal.goOn(database);
+                    removal.resume(database);
                 }
             }
             case ABSENT, STOPPED, STOPPING, ERROR, DELETED -> {}

@@ -1,41 +1,139 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.DeleteInspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.storage.quorum.QuorumReply;
+import java.util.List;
+import org.apache.pekko.actor.typed.ActorRef;
 
-/** Part of the Database actor: removes what a database has, once it has no writer. Where it stands is not persisted: a next life repeats all of it. */
+/**
+ * Deletes a database: it kills the writer, and then removes the data. Its progress is not persisted, so an actor that
+ * recovers repeats every removal.
+ */
 final class Removal {
 
-    /** In the order in which they go. */
+    /** The places that hold data of a database, in the order in which it is removed. */
     private enum Part {
         SAFEKEEPERS,
         OBJECTS,
         CATALOG
     }
 
+    private final DatabaseContext actor;
     private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
     private final QuorumChild quorum;
-    private final DatabaseServices services;
+    private final ClientDemand demand;
+    private final Handoff handoff;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Creation creation;
+
     private Part part = Part.SAFEKEEPERS;
 
-    Removal(RetryingRequests requests, QuorumChild quorum, DatabaseServices services) {
+    Removal(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            QuorumChild quorum,
+            ClientDemand demand,
+            Handoff handoff,
+            Boot boot,
+            DatabaseStatus status,
+            Creation creation) {
+        this.actor = actor;
         this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
         this.quorum = quorum;
-        this.services = services;
+        this.demand = demand;
+        this.handoff = handoff;
+        this.boot = boot;
+        this.status = status;
+        this.creation = creation;
     }
 
-    /** Removes the first part that is still there. */
-    void goOn(Existing database) {
+    /** Deletes a running database only if it has no connections, or if the caller forces it. */
+    Step.Go onDelete(Existing database, Database.Delete delete) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.reply(delete.replyTo(), status.accepted(database));
+        }
+        if (delete.force() || database.lifecycle() != Lifecycle.READY) {
+            return begin(delete.replyTo());
+        }
+        return Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
+    }
+
+    Step.Go onInspected(Existing database, DeleteInspected inspected) {
+        ActorRef<DatabaseReply> replyTo = inspected.replyTo();
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.reply(replyTo, status.accepted(database));
+        }
+        if (database.lifecycle() != Lifecycle.READY) {
+            return begin(replyTo);
+        }
+        if (inspected.activity().isEmpty()) {
+            return Step.reply(
+                    replyTo,
+                    new DatabaseReply.Unavailable("it is not known now whether connections are active; try again"));
+        }
+        int connections = inspected.activity().get().connections();
+        return connections > 0
+                ? Step.reply(
+                        replyTo,
+                        new DatabaseReply.Conflict("the database has " + connections
+                                + " active connections: close them, or delete with force=true"))
+                : begin(replyTo);
+    }
+
+    private Step.Go begin(ActorRef<DatabaseReply> replyTo) {
+        return Step.go(
+                "deletion requested",
+                state -> {
+                    cancelOtherWork();
+                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
+                    pools.refuseDuringDeletion();
+                    replyTo.tell(status.accepted(state));
+                    if (computes.hasWriter()) {
+                        computes.killWriter();
+                    } else {
+                        resume(state);
+                    }
+                },
+                new DeletionStarted(actor.now()));
+    }
+
+    private void cancelOtherWork() {
+        boot.forgetAll();
+        demand.clearDeferredWake();
+        requests.clearFailures();
+        requests.abandon();
+        List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
+                .forEach(actor.timers()::cancel);
+        handoff.over();
+        creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));
+    }
+
+    /** Removes the first part that is still there. The writer must have ended. */
+    void resume(Existing database) {
         switch (part) {
             case SAFEKEEPERS -> database.begin().ifPresentOrElse(quorum::delete, () -> next(database));
             case OBJECTS ->
-                requests.ask(() -> services.timelines().delete(database.spec().timeline()));
+                requests.ask(() ->
+                        actor.services().timelines().delete(database.spec().timeline()));
             case CATALOG ->
-                requests.ask(() -> services.catalog().remove(database.spec().databaseId()));
+                requests.ask(
+                        () -> actor.services().catalog().remove(database.spec().databaseId()));
         }
     }
 
-    /** @return true if nothing is left; else it goes on by itself */
+    /** Returns true if nothing is left. Otherwise it retries, or continues with the next part. */
     boolean onAnswered(Existing database, Outcome<?> outcome) {
         if (!(outcome instanceof Outcome.Ok<?> ok) || ok.value() instanceof QuorumReply.Unavailable) {
             requests.retry("deletion", Outcome.why(outcome));
@@ -51,6 +149,6 @@ final class Removal {
     private void next(Existing database) {
         requests.clearFailures();
         part = part == Part.SAFEKEEPERS ? Part.OBJECTS : Part.CATALOG;
-        goOn(database);
+        resume(database);
     }
 }

@@ -16,8 +16,6 @@ import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
-import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
@@ -29,7 +27,6 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -201,6 +198,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Waking waking;
     private Creation creation;
     private Removal removal;
+    private Reconfiguration reconfiguration;
 
     /** False until {@link Recovered} has been handled. All other commands are stashed until then. */
     private boolean recovered;
@@ -291,6 +289,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
         creation = new Creation(actor, requests, quorum, status, stopping);
         removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
+        reconfiguration = new Reconfiguration(actor, pools, handoff, autoscaling, status);
     }
 
     @Override
@@ -401,8 +400,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Look look -> onLook(database, look);
             case Start start -> perform(database, waking.onStart(database, start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
-            case Change change -> onChange(database, change);
-            case Scale scale -> onScale(database, scale);
+            case Change change -> perform(database, reconfiguration.onChange(database, change));
+            case Scale scale -> perform(database, reconfiguration.onScale(database, scale));
             case Delete delete -> perform(database, removal.onDelete(database, delete));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
@@ -738,32 +737,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     // ---- leases, description ------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onChange(Existing database, Change change) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
-        }
-        List<DatabaseEvent> events = new ArrayList<>();
-        events.add(new TunablesChanged(change.tunables(), actor.now()));
-        change.size().filter(size -> size != database.spec().size()).ifPresent(size -> {
-            handoff.forgive();
-            events.add(new SizeChanged(size, actor.now()));
-        });
-        return persist(database, "tunables changed", events.toArray(DatabaseEvent[]::new))
-                .thenRun((DatabaseState state) -> {
-                    actor.tellSelf(Proceed.INSTANCE);
-                    pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
-                    change.replyTo().tell(status.accepted((Existing) state));
-                });
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onScale(Existing database, Scale scale) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return answer(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
-        }
-        return perform(database, autoscaling.choose(scale.profile(), "asked for"))
-                .thenRun((DatabaseState state) -> scale.replyTo().tell(status.accepted((Existing) state)));
-    }
 
     // ---- handoff ------------------------------------------------------------------------------------------------
 

@@ -199,6 +199,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Creation creation;
     private Removal removal;
     private Reconfiguration reconfiguration;
+    private ComputeEventHandler computeEvents;
 
     /** False until {@link Recovered} has been handled. All other commands are stashed until then. */
     private boolean recovered;
@@ -290,6 +291,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         creation = new Creation(actor, requests, quorum, status, stopping);
         removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
         reconfiguration = new Reconfiguration(actor, pools, handoff, autoscaling, status);
+        computeEvents = new ComputeEventHandler(
+                actor, computes, quorum, statements, handoff, autoscaling, boot, stopping, failover, removal, meter);
     }
 
     @Override
@@ -409,13 +412,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Wake wake -> perform(database, waking.onWake(database));
             case Idle idle -> perform(database, stopping.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
-            case FromGeneration event -> onGeneration(database, event.event());
+            case FromGeneration event -> perform(database, computeEvents.onEvent(database, event.event()));
             case FromQuorum event -> onQuorum(database, event.event());
             case FromPageserver reply -> onPageserver(database, reply.reply());
             case FromFreeze event -> onFreeze(database, event.event());
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, handoff.onTimer(database, elapsed.timer()));
-            case GenerationTerminated dead -> onGenerationTerminated(database, dead);
+            case GenerationTerminated dead ->
+                perform(database, computeEvents.onTerminated(database, dead.generation()));
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
             case QuorumTerminated dead -> onQuorumTerminated(database, dead);
             case Answered<?> answered -> onAnswered(database, answered);
@@ -437,105 +441,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     // ---- wake ---------------------------------------------------------------------------------------------------
 
-    private Effect<DatabaseEvent, DatabaseState> onGeneration(Existing database, GenerationEvent event) {
-        if (event instanceof GenerationEvent.Logged logged) {
-            return runNow(
-                    () -> actor.services().catalog().logged(actor.id(), logged.lines())); // of whichever generation
-        }
-        if (event instanceof GenerationEvent.Executed executed) {
-            return runNow(() -> statements.save(executed.statements())); // the same
-        }
-        if (computes.isCandidate(event.generation())) {
-            return onCandidate(database, event);
-        }
-        if (!computes.isWriter(event.generation())) {
-            return ignoreStale(event);
-        }
-        if (boot.isEarly(event)) {
-            return Effect().none();
-        }
-        return switch (event) {
-            case GenerationEvent.InLine waits -> runNow(boot::onInLine);
-            case GenerationEvent.Accepting accepting -> perform(database, boot.onAccepting(database, accepting));
-            case GenerationEvent.Configured configured -> perform(database, boot.onConfigured(database, configured));
-            case GenerationEvent.HandOverPrepared ready ->
-                performHandoff(database, handoff.onHandOverPrepared(database, ready));
-            case GenerationEvent.HandedOver over -> performHandoff(database, handoff.onWriterEnded(database));
-            case GenerationEvent.Load load -> perform(database, autoscaling.onLoad(database, load));
-            case GenerationEvent.Figures figures -> runNow(() -> meter.figures(figures));
-            case GenerationEvent.Logins logins -> onLogins(database, logins);
-            case GenerationEvent.Running running -> runNow(() -> statements.onRunning(running));
-            case GenerationEvent.Logged logged -> ignoreStale(logged);
-            case GenerationEvent.Executed executed -> ignoreStale(executed);
-            case GenerationEvent.Ended ended -> onEnded(database, ended);
-            case GenerationEvent.Followed followed -> ignoreStale(followed);
-        };
-    }
-
-    /** Whoever has changed one waits for the answer, whatever it is. */
-    private Effect<DatabaseEvent, DatabaseState> onLogins(Existing database, GenerationEvent.Logins logins) {
-        Optional<ActorRef<GenerationCommand>> from = computes.writerRef();
-        Outcome.attempt(() -> actor.services().catalog().logins(database.spec().databaseId(), logins.logins()))
-                .whenComplete((done, failure) ->
-                        from.ifPresent(writer -> writer.tell(GenerationCommand.LoginsKnown.INSTANCE)));
-        return Effect().none();
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onCandidate(Existing database, GenerationEvent event) {
-        return switch (event) {
-            case GenerationEvent.Followed followed -> performHandoff(database, handoff.onFollowed(database, followed));
-            case GenerationEvent.Accepting accepting ->
-                performHandoff(database, handoff.onAccepting(database, accepting));
-            case GenerationEvent.Configured configured ->
-                performHandoff(database, handoff.onConfigured(database, configured));
-            case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
-            case GenerationEvent.InLine waits -> ignoreStale(waits);
-            case GenerationEvent.HandOverPrepared ready -> ignoreStale(ready);
-            case GenerationEvent.HandedOver over -> ignoreStale(over);
-            case GenerationEvent.Load load -> ignoreStale(load);
-            case GenerationEvent.Figures figures -> ignoreStale(figures);
-            case GenerationEvent.Logins logins -> ignoreStale(logins);
-            case GenerationEvent.Running running -> ignoreStale(running);
-            case GenerationEvent.Logged logged -> ignoreStale(logged);
-            case GenerationEvent.Executed executed -> ignoreStale(executed);
-        };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onCandidateEnded(Existing database, String reason) {
-        computes.onCandidateEnded();
-        return performHandoff(database, handoff.onCandidateEnded(database, reason));
-    }
-
     // ---- stop and loss ------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onGenerationTerminated(Existing database, GenerationTerminated dead) {
-        if (computes.isCandidate(dead.generation())) {
-            return onCandidateEnded(database, "its actor stopped unexpectedly");
-        }
-        if (!computes.isWriter(dead.generation())) {
-            return Effect().none(); // it said Ended before: the usual case
-        }
-        return onEnded(
-                database,
-                new GenerationEvent.Ended(dead.generation(), false, "the compute's actor stopped unexpectedly"));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onEnded(Existing database, GenerationEvent.Ended ended) {
-        computes.onWriterEnded();
-        statements.onWriterEnded();
-        actor.timers().cancel(Timer.STOP_DEADLINE);
-        actor.timers().cancel(Timer.KILL_DEADLINE);
-        quorum.tell(new QuorumCommand.Release(ended.generation()));
-        return switch (database.lifecycle()) {
-            case BOOTING -> perform(database, failover.onEndedWhileBooting(database, ended.reason()));
-            case READY -> perform(database, failover.onEndedWhileReady(database, ended));
-            case STOPPING ->
-                persist(database, "writer ended", stopping.generationEnded(database, true, ended.reason()))
-                        .thenRun((DatabaseState state) -> stopping.onStopped());
-            case DELETING -> runNow(() -> removal.resume(database));
-            case ABSENT, CREATING, STOPPED, ERROR, DELETED -> ignoreStale(ended);
-        };
-    }
 
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
         Optional<Step.Go> stop = stopping.onLeave(database);

@@ -23,7 +23,6 @@ import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -181,11 +180,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
     private RetryingRequests requests;
-    private QuorumChild quorum;
     private Computes computes;
     private PoolsChild pools;
     private ClientDemand demand;
-    private StorageProgress storage;
     private StatementMonitor statements;
     private Handoff handoff;
     private Autoscaling autoscaling;
@@ -200,6 +197,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Removal removal;
     private Reconfiguration reconfiguration;
     private ComputeEventHandler computeEvents;
+    private StorageEventHandler storageEvents;
 
     /** False until {@link Recovered} has been handled. All other commands are stashed until then. */
     private boolean recovered;
@@ -264,11 +262,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void makeParts() {
         requests = new RetryingRequests(actor);
         ChildSpawner spawner = new ChildSpawner(actor.context());
-        quorum = new QuorumChild(actor, spawner, requests);
+        QuorumChild quorum = new QuorumChild(actor, spawner, requests);
         computes = new Computes(actor, spawner);
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
         demand = new ClientDemand(actor, computes, pools, meter);
-        storage = new StorageProgress(actor, computes, quorum);
+        StorageProgress storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog());
         handoff = new Handoff(actor, computes, pools, quorum);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
@@ -293,6 +291,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         reconfiguration = new Reconfiguration(actor, pools, handoff, autoscaling, status);
         computeEvents = new ComputeEventHandler(
                 actor, computes, quorum, statements, handoff, autoscaling, boot, stopping, failover, removal, meter);
+        storageEvents = new StorageEventHandler(
+                actor, computes, quorum, storage, handoff, projection, boot, stopping, failover, creation, removal);
     }
 
     @Override
@@ -413,15 +413,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Idle idle -> perform(database, stopping.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> perform(database, computeEvents.onEvent(database, event.event()));
-            case FromQuorum event -> onQuorum(database, event.event());
-            case FromPageserver reply -> onPageserver(database, reply.reply());
+            case FromQuorum event -> perform(database, storageEvents.onQuorum(database, event.event()));
+            case FromPageserver reply -> perform(database, storageEvents.onPageserver(database, reply.reply()));
             case FromFreeze event -> onFreeze(database, event.event());
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, handoff.onTimer(database, elapsed.timer()));
             case GenerationTerminated dead ->
                 perform(database, computeEvents.onTerminated(database, dead.generation()));
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
-            case QuorumTerminated dead -> onQuorumTerminated(database, dead);
+            case QuorumTerminated dead -> perform(database, storageEvents.onQuorumTerminated(database, dead.dead()));
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
@@ -528,7 +528,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> runNow(passivation::onDue);
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
-            case RESPAWN_QUORUM -> runNow(() -> askQuorumAgain(database));
+            case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
             case TELL_WAKE -> runNow(() -> projection.publish(database));
             case PROJECT -> runNow(() -> projection.project(database));
         };
@@ -542,104 +542,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING -> perform(database, waking.onRetryWhileBooting(database));
             case ABSENT, READY, STOPPING, ERROR, DELETED -> ignoreStale(Timer.RETRY);
         };
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onQuorumTerminated(Existing database, QuorumTerminated dead) {
-        if (quorum.onTerminated(dead.dead())) {
-            boot.onQuorumLost();
-            if (boot.needsQuorum()) {
-                return runNow(() -> boot.kill("its quorum was lost while it prepared"));
-            }
-            if (database.scaleState() == ScaleState.STARTING_NEW) {
-                return performHandoff(database, new Step.Lost("its quorum was lost while it took over"));
-            }
-        }
-        return Effect().none();
-    }
-
-    /** A quorum that knows nothing of this generation cannot look after it: the writer is replaced. */
-    private Effect<DatabaseEvent, DatabaseState> onFollowedAgain(Outcome<?> outcome) {
-        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
-            return ignoreStale(outcome);
-        }
-        return runNow(() -> computes.killReadyWriter(
-                "its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onQuorum(Existing database, QuorumEvent event) {
-        return switch (event) {
-            case QuorumEvent.Chosen chosen -> perform(database, boot.onChosen(chosen));
-            case QuorumEvent.Unfollowable unfollowable -> onUnfollowable(database, unfollowable);
-            case QuorumEvent.Waiting waiting -> onWaiting(database, waiting);
-            case QuorumEvent.Advanced advanced -> onAdvanced(database, advanced);
-        };
-    }
-
-    /** Best effort: a Pageserver that is not there now hears of it the next time, or at the next start. */
-    private Effect<DatabaseEvent, DatabaseState> onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return ignoreStale(advanced);
-        }
-        storage.onAdvanced(advanced);
-        handoff.onAdvanced(database, advanced);
-        if (!stopping.isLeaving()) {
-            boot.prepareAhead(database, advanced);
-        }
-        storage.tellPageserver(database);
-        return advanced.over()
-                ? perform(database, projection.onMeasured(database))
-                : Effect().none();
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onPageserver(Existing database, PageserverReply reply) {
-        if (!(reply instanceof PageserverReply.Snapshot snapshot)) {
-            return ignoreStale(reply);
-        }
-        storage.onSnapshot(snapshot);
-        return perform(database, projection.onMeasured(database));
-    }
-
-    private Effect<DatabaseEvent, DatabaseState> onWaiting(Existing database, QuorumEvent.Waiting waiting) {
-        quorum.onWaiting(waiting);
-        return runNow(() -> projection.project(database));
-    }
-
-    /** Its commits would wait for ever. The next generation has everything that it acknowledged. */
-    private Effect<DatabaseEvent, DatabaseState> onUnfollowable(
-            Existing database, QuorumEvent.Unfollowable unfollowable) {
-        if (boot.loseAhead(unfollowable.generation())) {
-            return Effect().none();
-        }
-        if (unfollowable.generation() != database.generation()) {
-            return ignoreStale(unfollowable);
-        }
-        return switch (database.lifecycle()) {
-            case BOOTING ->
-                boot.attempt() instanceof Boot.Attempt.Starting
-                        ? runNow(() -> boot.kill(unfollowable.reason()))
-                        : ignoreStale(unfollowable);
-            case READY -> runNow(() -> computes.killReadyWriter(unfollowable.reason()));
-            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> ignoreStale(unfollowable);
-        };
-    }
-
-    /** What the dead quorum was doing is asked of a new one. */
-    private void askQuorumAgain(Existing database) {
-        switch (database.lifecycle()) {
-            case CREATING -> creation.resume(database);
-            case BOOTING -> boot.onFollowNow(database);
-            case READY -> {
-                if (!handoff.asks()) {
-                    quorum.followWriter(database, database.writer().orElseThrow());
-                }
-            }
-            case DELETING -> {
-                if (!computes.hasWriter()) {
-                    removal.resume(database);
-                }
-            }
-            case ABSENT, STOPPED, STOPPING, ERROR, DELETED -> {}
-        }
     }
 
     // ---- leases, description ------------------------------------------------------------------------------------
@@ -702,7 +604,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case READY ->
                 handoff.asks()
                         ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
-                        : onFollowedAgain(answered.outcome());
+                        : perform(database, storageEvents.onFollowedAgain(answered.outcome()));
             case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
             case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
         };

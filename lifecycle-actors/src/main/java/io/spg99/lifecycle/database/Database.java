@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.pool.FreezeEvent;
@@ -267,7 +266,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
         demand = new ClientDemand(actor, computes, pools, meter);
         StorageProgress storage = new StorageProgress(actor, computes, quorum);
-        statements = new StatementMonitor(actor.id(), actor.services().catalog());
+        statements = new StatementMonitor(actor.id(), actor.services().catalog(), computes);
         handoff = new Handoff(actor, computes, pools, quorum);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
         status = new DatabaseStatus(
@@ -400,7 +399,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (command) {
             case Create create -> perform(database, creation.onCreateAgain(database, create.replyTo()));
             case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
-            case Look look -> onLook(database, look);
+            case Look look -> runNow(() -> statements.onLook(database, look));
             case Start start -> perform(database, waking.onStart(database, start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> perform(database, reconfiguration.onChange(database, change));
@@ -575,16 +574,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- description --------------------------------------------------------------------------------------------
 
     // ---- statements ---------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onLook(Existing database, Look look) {
-        if (!computes.hasWriter() || database.lifecycle() != Lifecycle.READY) {
-            return runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
-        }
-        statements.await(look);
-        computes.tellWriter(
-                new GenerationCommand.LookAtStatements(look.cancel().stream().toList()));
-        return Effect().none();
-    }
 
     // ---- projection ---------------------------------------------------------------------------------------------
 

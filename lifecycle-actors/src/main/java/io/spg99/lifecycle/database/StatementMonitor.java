@@ -1,7 +1,9 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,32 +15,40 @@ import org.slf4j.LoggerFactory;
 /** Writes a database's statement statistics to the catalog, and answers requests for its running statements. */
 final class StatementMonitor {
 
-    /** For what happens on other threads. */
+    /** For callbacks on other threads, which may not use the actor's logger. */
     private static final Logger LOG = LoggerFactory.getLogger(StatementMonitor.class);
 
-    /** Who looks at statements at the same time; further ones take the place of those that wait longest. */
-    private static final int MAX_LOOKERS = 100;
+    /** The most requests that may wait at the same time. A further one replaces the oldest. */
+    private static final int MAX_PENDING = 100;
 
     private final String id;
     private final DatabaseCatalog catalog;
+    private final Computes computes;
 
-    /** Those that wait for a word of the writer. */
-    private final List<Database.Look> lookers = new ArrayList<>();
+    /** The requests that wait for the writer's report. */
+    private final List<Database.Look> pending = new ArrayList<>();
 
-    /** Done when the catalog has, or has refused, all that is known of executed statements. */
+    /** Completes when the catalog has stored or refused all statistics so far. */
     private CompletionStage<Done> saved = CompletableFuture.completedStage(Done.getInstance());
 
-    StatementMonitor(String id, DatabaseCatalog catalog) {
+    StatementMonitor(String id, DatabaseCatalog catalog, Computes computes) {
         this.id = id;
         this.catalog = catalog;
+        this.computes = computes;
     }
 
-    /** It is answered when the writer has told what runs, or has ended. */
-    void await(Database.Look look) {
-        if (lookers.size() == MAX_LOOKERS) {
-            lookers.removeFirst(); // it has waited longest, and gives up first
+    /** Asks the writer for its running statements. The caller is answered when the writer has reported them or ended. */
+    void onLook(Existing database, Database.Look look) {
+        if (!computes.hasWriter() || database.lifecycle() != Lifecycle.READY) {
+            look.replyTo().tell(StatementsSeen.ASLEEP);
+            return;
         }
-        lookers.add(look);
+        if (pending.size() == MAX_PENDING) {
+            pending.removeFirst(); // It has waited longest, and will time out first.
+        }
+        pending.add(look);
+        computes.tellWriter(
+                new GenerationCommand.LookAtStatements(look.cancel().stream().toList()));
     }
 
     void save(List<StatementFigures> statements) {
@@ -50,13 +60,13 @@ final class StatementMonitor {
         saved = saved.thenCombine(written, (before, now) -> now);
     }
 
-    /** Answers when the catalog has what was told before: whoever looks reads it there next. */
+    /** Answers only after the catalog has the earlier statistics, because the caller reads them there next. */
     void onRunning(GenerationEvent.Running running) {
-        List<Database.Look> answered = lookers.stream()
+        List<Database.Look> answered = pending.stream()
                 .filter(look ->
                         look.cancel().map(running.cancelled()::containsKey).orElse(true))
                 .toList();
-        lookers.removeAll(answered);
+        pending.removeAll(answered);
         saved.whenComplete(
                 (done, failure) -> answered.forEach(look -> look.replyTo().tell(seen(look, running))));
     }
@@ -69,7 +79,7 @@ final class StatementMonitor {
     }
 
     void onWriterEnded() {
-        lookers.forEach(look -> look.replyTo().tell(StatementsSeen.ASLEEP));
-        lookers.clear();
+        pending.forEach(look -> look.replyTo().tell(StatementsSeen.ASLEEP));
+        pending.clear();
     }
 }

@@ -47,12 +47,12 @@ import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * One database. Owned by cluster sharding (one actor per database id in the cluster, on nodes with role {@code compute});
- * owns the generation that writes, the pools that know who uses it, and its WAL quorum.
+ * The actor of one database. Cluster sharding runs one per database id, on the nodes with role {@code compute}. Its
+ * children are the generation that writes, the pools that know its clients, and its WAL quorum.
  *
- * <p>Its states and what leads from one to another: {@link Lifecycle}. Every step is persisted before it is acted on, and
- * an actor that comes up again goes on from what is written: a creation or deletion is continued, a writer is taken to be
- * lost (it died with the actor, or it can reach no quorum any more once the next generation has its promises).
+ * <p>{@link Lifecycle} has its states and transitions. Every step is persisted before it is acted on, and after a
+ * restart the actor continues from its journal. It resumes a creation or deletion, and treats a writer as lost: that
+ * writer died with the actor, or cannot reach a quorum once the next generation has its promises.
  *
  * <pre>
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)
@@ -62,9 +62,12 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * delete  DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
  * </pre>
  *
- * <p>Children are watched. A dead generation is an ended one; pools and quorum are spawned again after a moment. A journal
- * that is away keeps this actor waiting, while its children go on; one that refuses an event restarts it with a back-off, and its children are
- * stopped with it.
+ * <p>This class has the protocol, routes each message to the part that handles it, and performs the {@link Step} that
+ * the part returns. Each part owns the state that it does not persist. {@link #makeParts} lists them.
+ *
+ * <p>Children are watched. A dead generation counts as ended; pools and quorum are spawned again after a moment. While
+ * the journal is unavailable, this actor waits and its children go on. If the journal refuses an event, the actor
+ * restarts with a back-off, and its children are stopped.
  */
 public final class Database extends EventSourcedBehavior<Database.Command, DatabaseEvent, DatabaseState> {
 
@@ -72,15 +75,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     public sealed interface Command {}
 
-    /** Begins the database; answered when its timeline exists. Repeating it is harmless. */
+    /** Creates the database; answered when its timeline exists. Repeating it is harmless. */
     public record Create(DatabaseSpec spec, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
 
     public record Describe(ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
 
     /**
-     * Looks at what the database's sessions do, without waking it.
+     * Asks for the statements that the database's sessions are running, without waking it.
      *
-     * @param cancel id of a statement that is to end
+     * @param cancel the id of a statement to cancel
      */
     public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo)
             implements Command, LifecycleMessage {}
@@ -101,7 +104,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** @param force also while client connections are active */
     public record Delete(boolean force, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
 
-    /** A Gateway's word for the pools. */
+    /** A Gateway's lease command, which the actor passes on to the pools. */
     public record FromGateway(
             @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
             @JsonSubTypes({
@@ -114,24 +117,24 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             LeaseCommand command)
             implements Command, LifecycleMessage {}
 
-    /** Sharding's stop message: stops the writer in order and then the actor. */
+    /** Sharding's stop message: stops the writer cleanly, and then the actor. */
     public enum Leave implements Command {
         INSTANCE
     }
 
-    /** The journal was read: clean up after the life before this one. */
+    /** The journal has been read. The actor now cleans up after its previous incarnation. */
     private enum Recovered implements Command {
         INSTANCE
     }
 
-    /** Somebody wants a writer. */
+    /** A client wants a writer, or a deferred wake is due. */
     enum Wake implements Command {
         INSTANCE
     }
 
     record Idle(int generation) implements Command {}
 
-    /** @param clients that wait for a server connection */
+    /** @param clients the number of clients that wait for a server connection */
     record Queue(int clients) implements Command {}
 
     record FromGeneration(GenerationEvent event) implements Command {}
@@ -142,7 +145,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     record FromFreeze(FreezeEvent event) implements Command {}
 
-    /** The handoff has another step to take. */
+    /** A handoff or a deferred stop may have a step to take. */
     enum Proceed implements Command {
         INSTANCE
     }
@@ -166,7 +169,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
             implements Command {}
 
-    /** What the pools said about demand just after {@code generation} was lost, or while no quorum could be reached. */
+    /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */
     record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements Command {}
 
     record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
@@ -178,6 +181,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final JournalChoice journal;
     private final DatabaseMeter meter;
     private final StateChangePublisher stateChanges;
+
+    // These parts are replaced at every recovery.
     private RetryingRequests requests;
     private Computes computes;
     private PoolsChild pools;
@@ -207,11 +212,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     /**
-     * The database in which the journal is, and whose own events can therefore not be there. Its timeline tells what must be known; what
-     * happens is remembered for this life only.
+     * Creates the actor of the system database. That database contains the journal, so its own events are kept only in
+     * memory. The caller reads its initial state from its timeline.
      *
-     * @param shard      asked for permission to go when nobody uses the database; need not answer
-     * @param generation the highest number that anybody was promised
+     * @param shard      is asked to passivate the actor when the database is unused; it need not answer
+     * @param generation the highest generation that the Safekeepers have promised
      */
     public static Behavior<Command> ofJournal(
             DatabaseSpec spec,
@@ -253,11 +258,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
-
         this.stateChanges = new StateChangePublisher(id, services.catalog(), services.clock(), actor.log()::info);
         makeParts();
     }
 
+    /** Makes the parts in the order of their dependencies. Only the pools refer to a later part, {@link Boot}. */
     private void makeParts() {
         requests = new RetryingRequests(actor);
         ChildSpawner spawner = new ChildSpawner(actor.context());
@@ -326,12 +331,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     @Override
     public SignalHandler<DatabaseState> signalHandler() {
         return newSignalHandlerBuilder()
-                .onSignal(RecoveryCompleted.instance(), state -> begin())
+                .onSignal(RecoveryCompleted.instance(), state -> onRecoveryCompleted())
                 .build();
     }
 
-    /** After a journal failure this object lives on, while its children and timers do not. */
-    private void begin() {
+    /** Starts from fresh parts: after a journal failure this object lives on, but its children and timers do not. */
+    private void onRecoveryCompleted() {
         makeParts();
         recovered = false;
         actor.timers().cancelAll();
@@ -347,14 +352,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> handle(DatabaseState state, Command command) {
         return switch (state) {
-            case Absent absent -> onNothing(absent, command);
-            case Gone gone -> onNothing(gone, command);
+            case Absent absent -> onWithoutDatabase(absent, command);
+            case Gone gone -> onWithoutDatabase(gone, command);
             case Existing database -> onExisting(database, command);
         };
     }
 
-    /** There is no database yet, or none any longer. */
-    private Effect<DatabaseEvent, DatabaseState> onNothing(DatabaseState nothing, Command command) {
+    /** Handles a command when the database does not exist yet, or has been deleted. */
+    private Effect<DatabaseEvent, DatabaseState> onWithoutDatabase(DatabaseState nothing, Command command) {
         return switch (command) {
             case Create create ->
                 nothing instanceof Absent
@@ -362,7 +367,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         : answer(create.replyTo(), new DatabaseReply.Conflict("the database was deleted"));
             case Delete delete ->
                 nothing instanceof Absent
-                        ? onDeleteOfNothing(delete)
+                        ? onDeleteBeforeCreate(delete)
                         : answer(delete.replyTo(), new DatabaseReply.NotFound());
             case Describe describe -> answer(describe.replyTo(), new DatabaseReply.NotFound());
             case Look look -> runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
@@ -374,8 +379,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case Leave leave -> Effect().stop();
-            case Recovered signal -> settled();
-            case Elapsed elapsed -> onElapsedAsleep(elapsed);
+            case Recovered signal -> onRecoveredWithoutDatabase();
+            case Elapsed elapsed -> onElapsedWithoutDatabase(elapsed);
             case PassivationInspected inspected -> Effect().none();
             case Wake wake -> ignoreStale(command);
             case Idle idle -> ignoreStale(command);
@@ -431,51 +436,32 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    // ---- creation -----------------------------------------------------------------------------------------------
+    // ---- creation and deletion ---------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onFirstCreate(Create create) {
         return persist(new Absent(), "created", new DatabaseCreated(create.spec(), actor.now()))
                 .thenRun((DatabaseState state) -> creation.begin((Existing) state, create.replyTo()));
     }
 
-    // ---- wake ---------------------------------------------------------------------------------------------------
-
-    // ---- stop and loss ------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
-        Optional<Step.Go> stop = stopping.onLeave(database);
-        return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
-    }
-
-    /** Both leaving the node and a handoff freeze the pools. */
-    private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
-        return stopping.isDraining(database)
-                ? perform(database, stopping.onDrained(database))
-                : performHandoff(database, handoff.onFreeze(database, event));
-    }
-
-    // ---- deletion -----------------------------------------------------------------------------------------------
-
-    /** Nothing was written of this database: that there will never be one is. */
-    private Effect<DatabaseEvent, DatabaseState> onDeleteOfNothing(Delete delete) {
+    /** Persists the deletion of a database that has no events, so that a late Create cannot create it. */
+    private Effect<DatabaseEvent, DatabaseState> onDeleteBeforeCreate(Delete delete) {
         return persist(new Absent(), "deleted before it was created", new DatabaseDeleted(actor.now()))
                 .thenRun((DatabaseState state) -> {
-                    requests.ask(() -> actor.services()
-                            .catalog()
-                            .remove(actor.id())); // a row that stays is found by the Reconciler
+                    // If this fails, the Reconciler finds the row.
+                    requests.ask(() -> actor.services().catalog().remove(actor.id()));
                     delete.replyTo().tell(new DatabaseReply.NotFound());
                     passivation.passivate();
                 });
     }
 
-    private Effect<DatabaseEvent, DatabaseState> deleted(Existing database) {
+    private Effect<DatabaseEvent, DatabaseState> onRemoved(Existing database) {
         return persist(database, "nothing is left of it", new DatabaseDeleted(actor.now()))
                 .thenRun(passivation::passivate);
     }
 
-    // ---- recovery, passivation, children ------------------------------------------------------------------------
+    // ---- recovery ----------------------------------------------------------------------------------------------
 
-    private Effect<DatabaseEvent, DatabaseState> settled() {
+    private Effect<DatabaseEvent, DatabaseState> onRecoveredWithoutDatabase() {
         recovered = true;
         passivation.schedule();
         return Effect().unstashAll();
@@ -510,7 +496,52 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    private Effect<DatabaseEvent, DatabaseState> onElapsedAsleep(Elapsed elapsed) {
+    // ---- messages that concern more than one part --------------------------------------------------------------
+
+    private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
+        Optional<Step.Go> stop = stopping.onLeave(database);
+        return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
+    }
+
+    /** Both leaving the node and a handoff freeze the pools. */
+    private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
+        return stopping.isDraining(database)
+                ? perform(database, stopping.onDrained(database))
+                : performHandoff(database, handoff.onFreeze(database, event));
+    }
+
+    /** A deferred stop comes before the next step of a handoff. */
+    private Effect<DatabaseEvent, DatabaseState> onProceed(Existing database) {
+        Optional<Step.Go> stop = stopping.stopIfDue(database);
+        if (stop.isPresent()) {
+            return perform(database, stop.get());
+        }
+        return stopping.isLeaving()
+                ? ignoreStale(Proceed.INSTANCE)
+                : performHandoff(database, handoff.proceed(database));
+    }
+
+    private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
+        if (requests.isStale(answered)) {
+            return ignoreStale(answered);
+        }
+        return switch (database.lifecycle()) {
+            case CREATING -> perform(database, creation.onAnswered(answered.outcome()));
+            case BOOTING -> perform(database, boot.onQuorum(database, answered.outcome()));
+            case DELETING ->
+                removal.onAnswered(database, answered.outcome())
+                        ? onRemoved(database)
+                        : Effect().none();
+            case READY ->
+                handoff.asks()
+                        ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
+                        : perform(database, storageEvents.onFollowedAgain(answered.outcome()));
+            case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
+            case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
+        };
+    }
+
+    private Effect<DatabaseEvent, DatabaseState> onElapsedWithoutDatabase(Elapsed elapsed) {
         return elapsed.timer() == Timer.PASSIVATE ? runNow(passivation::passivate) : ignoreStale(elapsed);
     }
 
@@ -543,20 +574,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
-    // ---- leases, description ------------------------------------------------------------------------------------
-
-    // ---- handoff ------------------------------------------------------------------------------------------------
-
-    /** A deferred stop comes before the next step of a handoff. */
-    private Effect<DatabaseEvent, DatabaseState> onProceed(Existing database) {
-        Optional<Step.Go> stop = stopping.stopIfDue(database);
-        if (stop.isPresent()) {
-            return perform(database, stop.get());
-        }
-        return stopping.isLeaving()
-                ? ignoreStale(Proceed.INSTANCE)
-                : performHandoff(database, handoff.proceed(database));
-    }
+    // ---- effects -----------------------------------------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> performHandoff(Existing database, Step step) {
         return perform(database, failover.resolve(database, step));
@@ -569,34 +587,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> step.then().accept((Existing) state));
-    }
-
-    // ---- description --------------------------------------------------------------------------------------------
-
-    // ---- statements ---------------------------------------------------------------------------------------------
-
-    // ---- projection ---------------------------------------------------------------------------------------------
-
-    // ---- helpers ------------------------------------------------------------------------------------------------
-
-    private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
-        if (requests.isStale(answered)) {
-            return ignoreStale(answered);
-        }
-        return switch (database.lifecycle()) {
-            case CREATING -> perform(database, creation.onAnswered(answered.outcome()));
-            case BOOTING -> perform(database, boot.onQuorum(database, answered.outcome()));
-            case DELETING ->
-                removal.onAnswered(database, answered.outcome())
-                        ? deleted(database)
-                        : Effect().none();
-            case READY ->
-                handoff.asks()
-                        ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
-                        : perform(database, storageEvents.onFollowedAgain(answered.outcome()));
-            case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
-            case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
-        };
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(

@@ -14,14 +14,11 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
@@ -47,76 +44,6 @@ import java.util.function.Consumer;
  */
 final class Boot {
 
-    /** Where the start of a generation stands; not persisted. */
-    sealed interface Attempt {
-
-        /** Nothing is being started. */
-        record None() implements Attempt {}
-
-        /**
-         * The quorum was asked for its promise.
-         *
-         * @param recovering it is known where the generation begins if all goes well: the compute recovers up to there
-         * @param early      what the compute has said meanwhile
-         */
-        record Preparing(int generation, boolean recovering, List<GenerationEvent> early) implements Attempt {
-            public Preparing {
-                early = List.copyOf(early);
-            }
-
-            private Preparing with(GenerationEvent said) {
-                List<GenerationEvent> all = new ArrayList<>(early);
-                all.add(said);
-                return new Preparing(generation, recovering, all);
-            }
-        }
-
-        /** The quorum could not be reached; the same generation is prepared again after a while. */
-        record AwaitingQuorum(int generation, String reason) implements Attempt {}
-
-        /**
-         * The compute is starting. Its promises hold, so what it has recovered is in the quorum and is the newest there is.
-         *
-         * @param since when its promises held
-         * @param open  the pools have it: clients may use it
-         */
-        record Starting(
-                int generation,
-                Instant since,
-                Optional<WriterAddress> accepting,
-                boolean following,
-                OptionalInt configured,
-                boolean open)
-                implements Attempt {
-
-            private Starting(int generation, Instant since) {
-                this(generation, since, Optional.empty(), false, OptionalInt.empty(), false);
-            }
-
-            private Starting accepts(WriterAddress writer) {
-                return new Starting(generation, since, Optional.of(writer), following, configured, open);
-            }
-
-            private Starting follows() {
-                return new Starting(generation, since, accepting, true, configured, open);
-            }
-
-            private Starting configured(int version) {
-                return new Starting(generation, since, accepting, following, OptionalInt.of(version), open);
-            }
-
-            private Starting opens() {
-                return new Starting(generation, since, accepting, following, configured, true);
-            }
-        }
-
-        /** The compute is being killed, for {@code reason}. */
-        record Killing(int generation, String reason) implements Attempt {}
-
-        /** Waiting for the time of the next attempt. */
-        record BackingOff() implements Attempt {}
-    }
-
     /** See {@link #followLater}. */
     private static final Duration MAX_FOLLOW_LATER = Duration.ofMillis(50);
 
@@ -138,7 +65,7 @@ final class Boot {
     private final Handoff handoff;
     private final DatabaseMeter meter;
 
-    private Attempt attempt = new Attempt.None();
+    private BootAttempt attempt = new BootAttempt.None();
 
     /** Present only while there is no writer. */
     private Optional<Ahead> ahead = Optional.empty();
@@ -171,7 +98,7 @@ final class Boot {
     }
 
     /** Nobody else assigns where an attempt stands. */
-    private void become(Attempt next) {
+    private void become(BootAttempt next) {
         if (!mayBecome(attempt.getClass(), next.getClass())) {
             throw new IllegalStateException("an attempt cannot go from " + attempt + " to " + next);
         }
@@ -179,23 +106,23 @@ final class Boot {
     }
 
     /** Whatever stands may be given up, or begun anew; the rest has an order. */
-    static boolean mayBecome(Class<? extends Attempt> from, Class<? extends Attempt> to) {
-        if (to == Attempt.Starting.class) {
-            return from == Attempt.Preparing.class || from == Attempt.Starting.class;
+    static boolean mayBecome(Class<? extends BootAttempt> from, Class<? extends BootAttempt> to) {
+        if (to == BootAttempt.Starting.class) {
+            return from == BootAttempt.Preparing.class || from == BootAttempt.Starting.class;
         }
-        if (to == Attempt.AwaitingQuorum.class) {
-            return from == Attempt.Preparing.class;
+        if (to == BootAttempt.AwaitingQuorum.class) {
+            return from == BootAttempt.Preparing.class;
         }
         return true;
     }
 
-    Attempt attempt() {
+    BootAttempt attempt() {
         return attempt;
     }
 
     /** The writer that comes up, once it takes connections. */
-    Optional<Attempt.Starting> accepting() {
-        return attempt instanceof Attempt.Starting starting
+    Optional<BootAttempt.Starting> accepting() {
+        return attempt instanceof BootAttempt.Starting starting
                         && starting.accepting().isPresent()
                 ? Optional.of(starting)
                 : Optional.empty();
@@ -203,13 +130,13 @@ final class Boot {
 
     /** True while the database is booting and its clients are not kept waiting any more. */
     boolean clientsAreIn() {
-        return attempt instanceof Attempt.Starting starting && starting.open();
+        return attempt instanceof BootAttempt.Starting starting && starting.open();
     }
 
     /** Forgets what is under way, and the wish for it. */
     void forget() {
         demand.clearWantedSince();
-        become(new Attempt.None());
+        become(new BootAttempt.None());
         wake = Optional.empty();
     }
 
@@ -262,7 +189,7 @@ final class Boot {
 
     /** The quorum can perhaps be reached now. */
     private void prepareAgain(Existing database) {
-        become(new Attempt.Preparing(database.generation(), false, List.of()));
+        become(new BootAttempt.Preparing(database.generation(), false, List.of()));
         computes.spawnWriterIfAbsent(database, database.generation(), demand.wantedSince());
         quorum.prepare(database, database.generation());
         storage.tellPageserver(database);
@@ -270,8 +197,8 @@ final class Boot {
 
     /** The promises hold already, or will soon. */
     private void goOn(Existing database, Ahead asked) {
-        Attempt.Preparing preparing =
-                new Attempt.Preparing(asked.generation(), asked.prepared().isPresent(), List.of());
+        BootAttempt.Preparing preparing =
+                new BootAttempt.Preparing(asked.generation(), asked.prepared().isPresent(), List.of());
         become(preparing);
         storage.tellPageserver(database);
         asked.prepared().ifPresent(prepared -> onPrepared(preparing, prepared));
@@ -310,34 +237,34 @@ final class Boot {
 
     /** The compute need not wait until that is established; whether it comes to that is seen before anybody is let in. */
     Step.Go onChosen(QuorumEvent.Chosen chosen) {
-        if (!(attempt instanceof Attempt.Preparing preparing)
+        if (!(attempt instanceof BootAttempt.Preparing preparing)
                 || preparing.generation() != chosen.generation()
                 || preparing.recovering()) {
             return Step.NOTHING;
         }
-        become(new Attempt.Preparing(chosen.generation(), true, List.of()));
+        become(new BootAttempt.Preparing(chosen.generation(), true, List.of()));
         return Step.act(() -> recover(new Recovery(chosen.history(), chosen.end(), chosen.sources())));
     }
 
     Step.Go onQuorum(Existing database, Outcome<?> outcome) {
         return switch (attempt) {
-            case Attempt.Preparing preparing -> onPrepareAnswered(database, preparing, outcome);
-            case Attempt.Starting starting -> onFollowAnswered(starting, outcome);
-            case Attempt.None none -> Step.NOTHING;
-            case Attempt.AwaitingQuorum awaiting -> Step.NOTHING;
-            case Attempt.Killing killing -> Step.NOTHING;
-            case Attempt.BackingOff backingOff -> Step.NOTHING;
+            case BootAttempt.Preparing preparing -> onPrepareAnswered(database, preparing, outcome);
+            case BootAttempt.Starting starting -> onFollowAnswered(starting, outcome);
+            case BootAttempt.None none -> Step.NOTHING;
+            case BootAttempt.AwaitingQuorum awaiting -> Step.NOTHING;
+            case BootAttempt.Killing killing -> Step.NOTHING;
+            case BootAttempt.BackingOff backingOff -> Step.NOTHING;
         };
     }
 
-    private Step.Go onPrepareAnswered(Existing database, Attempt.Preparing preparing, Outcome<?> outcome) {
+    private Step.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, Outcome<?> outcome) {
         return switch (outcome) {
             case Outcome.Ok<?> ok -> onPrepareAnswered(database, preparing, (QuorumReply) ok.value());
             case Outcome.Failed<?> failed -> onNotPrepared(database, preparing, failed.reason());
         };
     }
 
-    private Step.Go onPrepareAnswered(Existing database, Attempt.Preparing preparing, QuorumReply reply) {
+    private Step.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, QuorumReply reply) {
         return switch (reply) {
             case QuorumReply.Prepared prepared -> Step.act(() -> onPrepared(preparing, prepared));
             case QuorumReply.Superseded superseded ->
@@ -360,22 +287,22 @@ final class Boot {
     }
 
     /** What has been chosen for cannot be prepared again. */
-    private Step.Go onNotPrepared(Existing database, Attempt.Preparing preparing, String reason) {
+    private Step.Go onNotPrepared(Existing database, BootAttempt.Preparing preparing, String reason) {
         return preparing.recovering()
                 ? startAnother(database, database.nextGeneration(), "not established: " + reason)
                 : Step.act(() -> {
-                    become(new Attempt.AwaitingQuorum(database.generation(), reason));
+                    become(new BootAttempt.AwaitingQuorum(database.generation(), reason));
                     requests.retry("wake", reason);
                 });
     }
 
-    private void onPrepared(Attempt.Preparing preparing, QuorumReply.Prepared prepared) {
+    private void onPrepared(BootAttempt.Preparing preparing, QuorumReply.Prepared prepared) {
         requests.clearFailures();
         wake.ifPresent(current -> current.ended("establish"));
         if (!preparing.recovering()) {
             recover(prepared);
         }
-        become(new Attempt.Starting(prepared.generation(), actor.now()));
+        become(new BootAttempt.Starting(prepared.generation(), actor.now()));
         actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
         preparing.early().forEach(computes::redeliver);
     }
@@ -392,7 +319,7 @@ final class Boot {
 
     /** True for what the compute says before its promises hold: it is heard again then. */
     boolean isEarly(GenerationEvent event) {
-        if (attempt instanceof Attempt.Preparing preparing && !(event instanceof GenerationEvent.Ended)) {
+        if (attempt instanceof BootAttempt.Preparing preparing && !(event instanceof GenerationEvent.Ended)) {
             become(preparing.with(event));
             return true;
         }
@@ -401,13 +328,13 @@ final class Boot {
 
     /** However many start before it: that is no fault of this attempt. */
     void onInLine() {
-        if (attempt instanceof Attempt.Starting) {
+        if (attempt instanceof BootAttempt.Starting) {
             actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
         }
     }
 
     Step.Go onAccepting(Existing database, GenerationEvent.Accepting accepting) {
-        if (!(attempt instanceof Attempt.Starting starting)) {
+        if (!(attempt instanceof BootAttempt.Starting starting)) {
             return Step.NOTHING;
         }
         wake.ifPresent(ColdStarts.Wake::mark);
@@ -428,17 +355,17 @@ final class Boot {
      * first client, on two processors by a fifth of its wake, and its first commit, too. That client is through in twice the time that
      * PostgreSQL has taken to start, on a fast machine and on a slow one.
      */
-    private Duration followLater(Attempt.Starting starting) {
+    private Duration followLater(BootAttempt.Starting starting) {
         Duration later = Duration.between(starting.since(), actor.now()).multipliedBy(2);
         return later.compareTo(MAX_FOLLOW_LATER) < 0 ? later : MAX_FOLLOW_LATER;
     }
 
     /** Also again, should the quorum have been lost that was told before. */
     void onFollowNow(Existing database) {
-        accepting().flatMap(Attempt.Starting::accepting).ifPresent(writer -> quorum.followWriter(database, writer));
+        accepting().flatMap(BootAttempt.Starting::accepting).ifPresent(writer -> quorum.followWriter(database, writer));
     }
 
-    private Step.Go onFollowAnswered(Attempt.Starting starting, Outcome<?> outcome) {
+    private Step.Go onFollowAnswered(BootAttempt.Starting starting, Outcome<?> outcome) {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
             wake.ifPresent(current -> current.ended("follow"));
             return readyWhenComplete(starting.follows());
@@ -447,7 +374,7 @@ final class Boot {
     }
 
     Step.Go onConfigured(Existing database, GenerationEvent.Configured event) {
-        if (!(attempt instanceof Attempt.Starting starting)) {
+        if (!(attempt instanceof BootAttempt.Starting starting)) {
             return Step.NOTHING;
         }
         wake.ifPresent(current -> current.measured(event.phases()));
@@ -458,7 +385,7 @@ final class Boot {
      * Clients need not wait until Safekeepers follow: what they read is in the quorum, and what they commit waits for it
      * (W8). Should it come to nothing they are cut off as by any other loss of a writer.
      */
-    private Attempt.Starting open(Existing database, Attempt.Starting starting) {
+    private BootAttempt.Starting open(Existing database, BootAttempt.Starting starting) {
         return starting.accepting()
                 .map(writer -> {
                     pools.admitWriter(database, writer);
@@ -467,7 +394,7 @@ final class Boot {
                 .orElse(starting);
     }
 
-    private Step.Go readyWhenComplete(Attempt.Starting starting) {
+    private Step.Go readyWhenComplete(BootAttempt.Starting starting) {
         become(starting);
         if (!starting.following()
                 || starting.configured().isEmpty()
@@ -506,19 +433,19 @@ final class Boot {
     /** The compute is told to go; the attempt has failed once it is gone. */
     void kill(String reason) {
         takeBack();
-        become(new Attempt.Killing(generation(), reason));
+        become(new BootAttempt.Killing(generation(), reason));
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         computes.killWriter();
     }
 
     private int generation() {
         return switch (attempt) {
-            case Attempt.Preparing preparing -> preparing.generation();
-            case Attempt.AwaitingQuorum awaiting -> awaiting.generation();
-            case Attempt.Starting starting -> starting.generation();
-            case Attempt.Killing killing -> killing.generation();
-            case Attempt.None none -> 0;
-            case Attempt.BackingOff backingOff -> 0;
+            case BootAttempt.Preparing preparing -> preparing.generation();
+            case BootAttempt.AwaitingQuorum awaiting -> awaiting.generation();
+            case BootAttempt.Starting starting -> starting.generation();
+            case BootAttempt.Killing killing -> killing.generation();
+            case BootAttempt.None none -> 0;
+            case BootAttempt.BackingOff backingOff -> 0;
         };
     }
 
@@ -535,9 +462,9 @@ final class Boot {
      * @param giveUp runs after too many failed attempts, when the database is in {@code error}
      */
     Step.Go failed(Existing database, String ended, Consumer<Existing> giveUp) {
-        String reason = attempt instanceof Attempt.Killing killing ? killing.reason() : ended;
+        String reason = attempt instanceof BootAttempt.Killing killing ? killing.reason() : ended;
         takeBack();
-        become(new Attempt.BackingOff());
+        become(new BootAttempt.BackingOff());
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         Instant now = actor.now();
         GenerationFailed failed = new GenerationFailed(database.generation(), reason, now);
@@ -558,7 +485,7 @@ final class Boot {
     }
 
     Step.Go onDeadline() {
-        if (!(attempt instanceof Attempt.Starting starting)) {
+        if (!(attempt instanceof BootAttempt.Starting starting)) {
             return Step.NOTHING;
         }
         return Step.act(() -> kill("not ready in time: limit=%s accepting=%s following=%s configured=%s"
@@ -571,7 +498,7 @@ final class Boot {
 
     /** The quorum may have chosen where this generation begins: only another number may be chosen for again. */
     boolean needsQuorum() {
-        return attempt instanceof Attempt.Preparing || attempt instanceof Attempt.AwaitingQuorum;
+        return attempt instanceof BootAttempt.Preparing || attempt instanceof BootAttempt.AwaitingQuorum;
     }
 
     /** What it was asked for in advance is lost with it. */
@@ -580,20 +507,20 @@ final class Boot {
     }
 
     Step.Go onRetry(Existing database) {
-        return attempt instanceof Attempt.BackingOff
+        return attempt instanceof BootAttempt.BackingOff
                 ? start(database, database.nextGeneration(), "attempt " + (database.failures() + 1))
                 : Step.NOTHING;
     }
 
     /** True if it waits for the quorum, and it depends on who else does whether it goes on. */
     boolean awaitsQuorum() {
-        return attempt instanceof Attempt.AwaitingQuorum;
+        return attempt instanceof BootAttempt.AwaitingQuorum;
     }
 
     /**
      * Without a quorum nothing can start; it is tried for as long as somebody waits, and for one boot deadline anyway.
      *
-     * @return false if it is given up; why is its {@link Attempt.AwaitingQuorum#reason}
+     * @return false if it is given up; why is its {@link BootAttempt.AwaitingQuorum#reason}
      */
     boolean goesOn(Existing database, boolean inUse) {
         boolean fresh = wake.filter(current ->

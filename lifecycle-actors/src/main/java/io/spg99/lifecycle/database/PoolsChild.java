@@ -34,14 +34,14 @@ final class PoolsChild {
 
     private final DatabaseContext actor;
     private final ChildSpawner spawner;
-    private final Supplier<Optional<Boot.Attempt.Starting>> startingWriter;
+    private final Supplier<Optional<BootAttempt.Starting>> startingWriter;
     private final ActorRef<PoolsEvent> events;
     private final ActorRef<FreezeEvent> freezeEvents;
 
     private Optional<ActorRef<PoolsCommand>> child = Optional.empty();
 
     /** @param startingWriter returns the writer of a booting database, once that writer accepts connections */
-    PoolsChild(DatabaseContext actor, ChildSpawner spawner, Supplier<Optional<Boot.Attempt.Starting>> startingWriter) {
+    PoolsChild(DatabaseContext actor, ChildSpawner spawner, Supplier<Optional<BootAttempt.Starting>> startingWriter) {
         this.actor = actor;
         this.spawner = spawner;
         this.startingWriter = startingWriter;

@@ -95,7 +95,7 @@ final class StorageEventHandler {
         }
         return switch (database.lifecycle()) {
             case BOOTING ->
-                boot.attempt() instanceof Boot.Attempt.Starting
+                boot.attempt() instanceof BootAttempt.Starting
                         ? Step.act(() -> boot.kill(unfollowable.reason()))
                         : actor.ignoreStale(unfollowable);
             case READY -> Step.act(() -> computes.killReadyWriter(unfollowable.reason()));

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.lifecycle.database.Boot.Attempt;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
@@ -35,7 +34,8 @@ class BootTest {
                                 .collect(Collectors.toSet()))));
     }
 
-    private static Stream<Class<? extends Attempt>> stages() {
-        return Arrays.stream(Attempt.class.getPermittedSubclasses()).map(stage -> stage.asSubclass(Attempt.class));
+    private static Stream<Class<? extends BootAttempt>> stages() {
+        return Arrays.stream(BootAttempt.class.getPermittedSubclasses())
+                .map(stage -> stage.asSubclass(BootAttempt.class));
     }
 }

@@ -22,17 +22,17 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A wake: part of the Database actor, which asks it what to do next with everything that happens, and persists the events of its
- * {@link Step}s before it acts on them.
+ * Starts a writer. The Database actor passes it every event of a wake, and persists the events of each {@link Step}
+ * before it acts on them.
  *
  * <pre>
- * attempt         it happens                         it does
- * None            somebody wants a writer            compute spawned; quorum: Prepare; GenerationStarting
- * Preparing       it is chosen where it begins       compute: Recover, while that is established
+ * attempt         event                              action
+ * None            a writer is wanted                 compute spawned; quorum: Prepare; GenerationStarting
+ * Preparing       its start position is chosen       compute: Recover, while that is established
  * Preparing       a higher number was promised       compute killed; GenerationStarting with a higher one
- * Preparing       the quorum cannot be reached       the same number again after a while, as long as somebody waits
- * Preparing       Prepared                           it is Starting
- * Starting        InLine                             its time begins anew
+ * Preparing       the quorum cannot be reached       the same number again after a while, as long as a client waits
+ * Preparing       Prepared                           the attempt is Starting
+ * Starting        InLine                             its deadline starts again
  * Starting        Accepting                          pools: WriterComing; a moment later quorum: Follow
  * Starting        Configured                         pools: WriterReady
  * Starting        both, and Safekeepers follow       GenerationReady
@@ -40,7 +40,7 @@ import java.util.function.Consumer;
  * Killing         the compute has ended              GenerationFailed; again after a while; WakeFailed after too many
  * </pre>
  *
- * The next generation's promises are asked for when the last one has ended: a wake need not wait for them.
+ * The next generation's promises are requested as soon as the last one has ended, so a wake need not wait for them.
  */
 final class Boot {
 
@@ -48,10 +48,10 @@ final class Boot {
     private static final Duration MAX_FOLLOW_LATER = Duration.ofMillis(50);
 
     /**
-     * The next generation's promises were asked for when the last one had ended: a wake need not wait for them. Whoever wrote that
-     * end may use the number after it, and nobody else does ({@link #skipped}).
+     * Promises for the next generation, requested when the last one ended. Only the actor that persisted that end may
+     * use this number: see {@link #skipped}.
      *
-     * @param prepared empty until they hold
+     * @param prepared empty until the promises hold
      */
     private record Ahead(int generation, Optional<QuorumReply.Prepared> prepared) {}
 
@@ -70,10 +70,13 @@ final class Boot {
     /** Present only while there is no writer. */
     private Optional<Ahead> ahead = Optional.empty();
 
-    /** Numbers after the last generation's that promises may have been asked for, by this life, one before, or a Safekeeper. */
+    /**
+     * How many numbers after the last generation's may already have been promised: to this actor, to an earlier
+     * incarnation of it, or to a Safekeeper.
+     */
     private int skipped;
 
-    /** From the wish on, over all attempts. */
+    /** Measures the wake from its request on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
 
     Boot(
@@ -97,7 +100,7 @@ final class Boot {
         this.meter = meter;
     }
 
-    /** Nobody else assigns where an attempt stands. */
+    /** This is the only place that assigns {@link #attempt}. */
     private void become(BootAttempt next) {
         if (!mayBecome(attempt.getClass(), next.getClass())) {
             throw new IllegalStateException("an attempt cannot go from " + attempt + " to " + next);
@@ -105,7 +108,7 @@ final class Boot {
         attempt = next;
     }
 
-    /** Whatever stands may be given up, or begun anew; the rest has an order. */
+    /** An attempt may be given up or started again at any stage. Only two stages have required predecessors. */
     static boolean mayBecome(Class<? extends BootAttempt> from, Class<? extends BootAttempt> to) {
         if (to == BootAttempt.Starting.class) {
             return from == BootAttempt.Preparing.class || from == BootAttempt.Starting.class;
@@ -120,7 +123,7 @@ final class Boot {
         return attempt;
     }
 
-    /** The writer that comes up, once it takes connections. */
+    /** Returns the starting writer, once it accepts connections. */
     Optional<BootAttempt.Starting> accepting() {
         return attempt instanceof BootAttempt.Starting starting
                         && starting.accepting().isPresent()
@@ -128,19 +131,19 @@ final class Boot {
                 : Optional.empty();
     }
 
-    /** True while the database is booting and its clients are not kept waiting any more. */
+    /** Returns true if the database is still booting, but clients may already use its writer. */
     boolean clientsAreIn() {
         return attempt instanceof BootAttempt.Starting starting && starting.open();
     }
 
-    /** Forgets what is under way, and the wish for it. */
+    /** Forgets the current attempt and the wake to which it belongs. */
     void forget() {
         demand.clearWantedSince();
         become(new BootAttempt.None());
         wake = Optional.empty();
     }
 
-    /** The same, and what was prepared for the next one. */
+    /** Like {@link #forget}, and also forgets the promises for the next generation. */
     void forgetAll() {
         forget();
         ahead = Optional.empty();
@@ -148,7 +151,7 @@ final class Boot {
 
     // ---- a number and its promises ------------------------------------------------------------------------------
 
-    /** The life before this one may have asked for the promises of the number after its last generation's. */
+    /** An earlier incarnation of the actor may have requested promises for the number after its last generation. */
     void mayHaveSkipped() {
         skipped = 1;
     }
@@ -172,8 +175,8 @@ final class Boot {
         Optional<Ahead> asked = ahead.filter(one -> one.generation() == generation);
         ahead = Optional.empty();
         asked.flatMap(Ahead::prepared).ifPresent(this::recover);
-        // The number is written meanwhile. Should another life of this actor use it, too, the Safekeepers promise it to
-        // one of them.
+        // The number is persisted meanwhile. If another incarnation of this actor uses it too, the Safekeepers promise
+        // it to only one of them.
         if (asked.isEmpty()) {
             quorum.prepare(database, generation);
         }
@@ -182,12 +185,12 @@ final class Boot {
                 state -> {
                     current.ended("persist");
                     skipped = 0;
-                    goOn(state, asked.orElseGet(() -> new Ahead(generation, Optional.empty())));
+                    onNumberPersisted(state, asked.orElseGet(() -> new Ahead(generation, Optional.empty())));
                 },
                 new GenerationStarting(generation, actor.now()));
     }
 
-    /** The quorum can perhaps be reached now. */
+    /** Asks again for the same generation, because the quorum may be reachable now. */
     private void prepareAgain(Existing database) {
         become(new BootAttempt.Preparing(database.generation(), false, List.of()));
         computes.spawnWriterIfAbsent(database, database.generation(), demand.wantedSince());
@@ -195,8 +198,8 @@ final class Boot {
         storage.tellPageserver(database);
     }
 
-    /** The promises hold already, or will soon. */
-    private void goOn(Existing database, Ahead asked) {
+    /** Continues once the number is persisted. The promises hold already, or have been requested. */
+    private void onNumberPersisted(Existing database, Ahead asked) {
         BootAttempt.Preparing preparing =
                 new BootAttempt.Preparing(asked.generation(), asked.prepared().isPresent(), List.of());
         become(preparing);
@@ -205,8 +208,9 @@ final class Boot {
     }
 
     /**
-     * Whoever wakes the database next need not wait for promises. The number is this life's alone: it wrote that the generation before has
-     * ended, which another life either has read, and takes a larger number, or not, and cannot write anything more.
+     * Requests the next generation's promises, so that the next wake need not wait for them. Only this incarnation can
+     * use that number, because it persisted the end of the previous generation. Another incarnation has either read
+     * that event and takes a larger number, or has not and can persist nothing more.
      */
     void prepareAhead(Existing database, QuorumEvent.Advanced last) {
         if (last.over()
@@ -219,7 +223,7 @@ final class Boot {
         }
     }
 
-    /** A Safekeeper that is filled again has taken a number after it. */
+    /** Returns true if these were the promises requested ahead. A refilled Safekeeper has taken a later number. */
     boolean loseAhead(int generation) {
         boolean lost = ahead.filter(asked -> asked.generation() == generation).isPresent();
         if (lost) {
@@ -235,7 +239,7 @@ final class Boot {
                         asked.generation(), Optional.of((QuorumReply.Prepared) ((Outcome.Ok<?>) outcome).value())));
     }
 
-    /** The compute need not wait until that is established; whether it comes to that is seen before anybody is let in. */
+    /** Lets the compute recover while its start position is established. No client is let in before that is done. */
     Step.Go onChosen(QuorumEvent.Chosen chosen) {
         if (!(attempt instanceof BootAttempt.Preparing preparing)
                 || preparing.generation() != chosen.generation()
@@ -286,7 +290,7 @@ final class Boot {
         return start(database, generation, reason);
     }
 
-    /** What has been chosen for cannot be prepared again. */
+    /** A generation whose start position was chosen cannot be prepared again, so it needs a new number. */
     private Step.Go onNotPrepared(Existing database, BootAttempt.Preparing preparing, String reason) {
         return preparing.recovering()
                 ? startAnother(database, database.nextGeneration(), "not established: " + reason)
@@ -317,7 +321,7 @@ final class Boot {
 
     // ---- the compute --------------------------------------------------------------------------------------------
 
-    /** True for what the compute says before its promises hold: it is heard again then. */
+    /** Returns true for an event that arrives before the promises hold. It is delivered again once they do. */
     boolean isEarly(GenerationEvent event) {
         if (attempt instanceof BootAttempt.Preparing preparing && !(event instanceof GenerationEvent.Ended)) {
             become(preparing.with(event));
@@ -326,7 +330,7 @@ final class Boot {
         return false;
     }
 
-    /** However many start before it: that is no fault of this attempt. */
+    /** The time in the start queue does not count against this attempt. */
     void onInLine() {
         if (attempt instanceof BootAttempt.Starting) {
             actor.timers().start(Timer.BOOT_DEADLINE, actor.timings().bootDeadline());
@@ -351,16 +355,16 @@ final class Boot {
     }
 
     /**
-     * Safekeepers attach a moment after clients may connect. Two more processes of PostgreSQL that start at the same time hold up the
-     * first client, on two processors by a fifth of its wake, and its first commit, too. That client is through in twice the time that
-     * PostgreSQL has taken to start, on a fast machine and on a slow one.
+     * Safekeepers attach a moment after clients may connect. Two more PostgreSQL processes that start at the same time
+     * delay the first client and its first commit: on two cores, by a fifth of the wake. That client is done in twice
+     * the time that PostgreSQL took to start, on fast and slow machines alike.
      */
     private Duration followLater(BootAttempt.Starting starting) {
         Duration later = Duration.between(starting.since(), actor.now()).multipliedBy(2);
         return later.compareTo(MAX_FOLLOW_LATER) < 0 ? later : MAX_FOLLOW_LATER;
     }
 
-    /** Also again, should the quorum have been lost that was told before. */
+    /** Asks the Safekeepers to follow. It is called again if the quorum actor that was asked has died. */
     void onFollowNow(Existing database) {
         accepting().flatMap(BootAttempt.Starting::accepting).ifPresent(writer -> quorum.followWriter(database, writer));
     }
@@ -382,8 +386,8 @@ final class Boot {
     }
 
     /**
-     * Clients need not wait until Safekeepers follow: what they read is in the quorum, and what they commit waits for it
-     * (W8). Should it come to nothing they are cut off as by any other loss of a writer.
+     * Clients need not wait until Safekeepers follow: what they read is in the quorum, and their commits wait for it
+     * (W8). If the attempt fails, they are disconnected as after any other loss of a writer.
      */
     private BootAttempt.Starting open(Existing database, BootAttempt.Starting starting) {
         return starting.accepting()
@@ -417,7 +421,7 @@ final class Boot {
         forget();
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         computes.markReady();
-        handoff.over();
+        handoff.cancel();
         actor.tellSelf(Proceed.INSTANCE);
         storage.tellPageserver(database);
         finished.ifPresent(coldStart -> {
@@ -430,9 +434,9 @@ final class Boot {
 
     // ---- what goes wrong ----------------------------------------------------------------------------------------
 
-    /** The compute is told to go; the attempt has failed once it is gone. */
+    /** Kills the compute. The attempt counts as failed once the compute has ended. */
     void kill(String reason) {
-        takeBack();
+        revokeWriter();
         become(new BootAttempt.Killing(generation(), reason));
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         computes.killWriter();
@@ -449,8 +453,8 @@ final class Boot {
         };
     }
 
-    /** If the pools were told of the writer, that is taken back, and clients that were let in are cut off. */
-    private void takeBack() {
+    /** Revokes a writer that the pools know, which disconnects the clients that were let in. */
+    private void revokeWriter() {
         if (accepting().isPresent()) {
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
         }
@@ -463,7 +467,7 @@ final class Boot {
      */
     Step.Go failed(Existing database, String ended, Consumer<Existing> giveUp) {
         String reason = attempt instanceof BootAttempt.Killing killing ? killing.reason() : ended;
-        takeBack();
+        revokeWriter();
         become(new BootAttempt.BackingOff());
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         Instant now = actor.now();
@@ -496,12 +500,15 @@ final class Boot {
                         starting.configured().isPresent())));
     }
 
-    /** The quorum may have chosen where this generation begins: only another number may be chosen for again. */
+    /**
+     * Returns true if the attempt cannot outlive the quorum's actor. That actor may have chosen the start position, and
+     * a position is chosen only once for each number.
+     */
     boolean needsQuorum() {
         return attempt instanceof BootAttempt.Preparing || attempt instanceof BootAttempt.AwaitingQuorum;
     }
 
-    /** What it was asked for in advance is lost with it. */
+    /** The promises that were requested ahead are lost with the quorum's actor. */
     void onQuorumLost() {
         ahead = Optional.empty();
     }
@@ -512,17 +519,17 @@ final class Boot {
                 : Step.NOTHING;
     }
 
-    /** True if it waits for the quorum, and it depends on who else does whether it goes on. */
+    /** Returns true if the quorum was unreachable. The next try then depends on whether clients still wait. */
     boolean awaitsQuorum() {
         return attempt instanceof BootAttempt.AwaitingQuorum;
     }
 
     /**
-     * Without a quorum nothing can start; it is tried for as long as somebody waits, and for one boot deadline anyway.
+     * Asks an unreachable quorum again. It is asked for as long as clients wait, and at least for one boot deadline.
      *
-     * @return false if it is given up; why is its {@link BootAttempt.AwaitingQuorum#reason}
+     * @return false if the wake is to be given up
      */
-    boolean goesOn(Existing database, boolean inUse) {
+    boolean prepareAgainIfWanted(Existing database, boolean inUse) {
         boolean fresh = wake.filter(current ->
                         current.wished().plus(actor.timings().bootDeadline()).isAfter(actor.now()))
                 .isPresent();

@@ -533,7 +533,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? onRemoved(database)
                         : Effect().none();
             case READY ->
-                handoff.asks()
+                handoff.awaitsQuorum()
                         ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
                         : perform(database, storageEvents.onFollowedAgain(answered.outcome()));
             case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));

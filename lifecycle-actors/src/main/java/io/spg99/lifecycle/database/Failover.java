@@ -82,7 +82,7 @@ final class Failover {
     private Step.Go writerLost(Existing database, String reason) {
         shortLivedWriters = computes.becameReadyWithin(actor.timings().shortLife()) ? shortLivedWriters + 1 : 0;
         demand.markInterrupted();
-        handoff.over();
+        handoff.cancel();
         return Step.go(
                 "writer lost: " + reason,
                 state -> {

@@ -35,13 +35,13 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A change of profile: part of the Database actor, which asks it what to do next with everything that happens, and persists the
- * events of its {@link Step}s before it acts on them.
+ * Replaces a running writer with one of another profile: a switchover. The Database actor passes it every event of a
+ * handoff, and persists the events of each {@link Step} before it acts on them.
  *
  * <pre>
- * state         it happens                          it does
+ * state         event                               action
  * STEADY        another profile is chosen           HandoffStarted; writer: ShareHot; candidate spawned
- * PREPARING     the WAL's end is heard of           candidate: Recover, and follow from there
+ * PREPARING     the WAL's end is reported           candidate: Recover, and follow from there
  * PREPARING     the candidate has caught up         pools: WriterComing, where it can be read from
  * PREPARING     Gateways had time to connect        writer: PrepareHandOver
  * PREPARING     it does not answer                  HandoffPostponed; again after a while
@@ -52,11 +52,11 @@ import java.util.OptionalInt;
  * STOPPING_OLD  HandedOver, or the limit passes     CandidateStarting; quorum: Prepare
  * STARTING_NEW  Prepared                            candidate: TakeOver
  * STARTING_NEW  Accepting                           pools: WriterComing; quorum: Follow
- * STARTING_NEW  Configured                          pools: WriterReady, as at a wake: commits wait for the Safekeepers anyway
+ * STARTING_NEW  Configured                          pools: WriterReady; commits wait for the Safekeepers anyway
  * STARTING_NEW  Following too                       WriterSwitched; HandoffCompleted
  * COOLDOWN      its time is over                    CooldownEnded
  * before STOPPING_OLD  the candidate is lost        HandoffAbandoned; again after a while; HandoffFailed after too many
- * from STOPPING_OLD on anything goes wrong          as if the writer were lost: the next generation starts the usual way
+ * from STOPPING_OLD on anything goes wrong          as if the writer were lost: the next generation boots
  * </pre>
  */
 final class Handoff {
@@ -78,37 +78,37 @@ final class Handoff {
     private final HandoffTimings timings;
     private final HandoffMetrics metrics;
 
-    /** Lineage of the running writer, once it has written something. */
+    /** The WAL history of the running writer, once it has written something. */
     private Optional<QuorumEvent.Advanced> lineage = Optional.empty();
 
-    /** For Gateways to connect to a candidate that they hear of. */
+    /** The time that Gateways get to connect to a candidate after it is announced. */
     private static final Duration CONNECT_TIME = Duration.ofMillis(500);
 
-    /** For a candidate that has caught up to become one that can be read from. */
+    /** The time that a candidate that has caught up gets to accept read-only connections. */
     private static final Duration READABLE_LIMIT = Duration.ofSeconds(1);
 
     /** The candidate was told where to begin. */
     private boolean recovering;
 
     /** Gateways know where the candidate is. */
-    private boolean introduced;
+    private boolean announced;
 
-    /** Nobody is frozen before this; empty until the candidate has caught up. */
+    /** The earliest time for the freeze. It is empty until the candidate has caught up. */
     private Optional<Instant> notBefore = Optional.empty();
 
-    /** The writer was asked to get ready, for the freeze that is about to be. */
+    /** The writer was asked to prepare for the coming freeze. */
     private boolean readying;
 
-    /** A time to try again was set. */
+    /** {@link Timer#RETRY} is running. */
     private boolean waiting;
 
-    /** Freezes in a row that came to nothing. */
+    /** The number of freezes in a row that were postponed. */
     private int freezes;
 
-    /** Candidates in a row that failed. */
+    /** The number of candidates in a row that failed. */
     private int failures;
 
-    /** Where the candidate takes connections, and what is known of it since. */
+    /** Where the candidate accepts connections after it has taken over. */
     private Optional<WriterAddress> accepting = Optional.empty();
 
     private boolean following;
@@ -117,8 +117,8 @@ final class Handoff {
     private Instant mark;
     private Instant frozenSince;
 
-    /** Past the last step that needs the quorum's answer. */
-    private boolean asking;
+    /** The quorum's next answer belongs to this handoff. */
+    private boolean awaitsQuorum;
 
     Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum) {
         this.actor = actor;
@@ -137,32 +137,32 @@ final class Handoff {
         mark = now;
     }
 
-    /** Forgets a handoff, and what was planned. */
+    /** Forgets the progress of a handoff, and cancels its timers. */
     private void reset() {
         recovering = false;
-        introduced = false;
+        announced = false;
         notBefore = Optional.empty();
         readying = false;
         accepting = Optional.empty();
         following = false;
         configured = OptionalInt.empty();
-        asking = false;
+        awaitsQuorum = false;
         for (Timer timer : Timer.values()) {
             actor.timers().cancel(timer);
         }
         waiting = false;
     }
 
-    /** The writer is gone, or another one came: nothing of what was under way goes on. */
-    void over() {
+    /** Cancels any handoff, because the writer is gone or has been replaced. */
+    void cancel() {
         computes.abandonCandidate();
         reset();
         lineage = Optional.empty();
         freezes = 0;
     }
 
-    /** A choice was made: what stood in the way of an earlier one does not count. */
-    void forgive() {
+    /** A new profile was chosen, so the failures of earlier handoffs no longer count. */
+    void clearFailures() {
         failures = 0;
         freezes = 0;
         if (waiting) {
@@ -171,7 +171,7 @@ final class Handoff {
         }
     }
 
-    /** Looks whether there is something to do, with a writer that is ready. */
+    /** Takes the next step that is due, if there is one. The writer must be ready. */
     Step proceed(Existing database) {
         return switch (database.scaleState()) {
             case STEADY ->
@@ -239,7 +239,7 @@ final class Handoff {
                 || waiting
                 || readying
                 || !caughtUp(followed)
-                || !isExpected(followed)) {
+                || !gatewaysHadTime(followed)) {
             return Step.NOTHING;
         }
         readying = true;
@@ -250,11 +250,11 @@ final class Handoff {
         });
     }
 
-    /** Gateways connect while nobody has to wait for it. */
-    private boolean isExpected(GenerationEvent.Followed followed) {
+    /** Announces the candidate, and returns true once Gateways have had time to connect before the freeze. */
+    private boolean gatewaysHadTime(GenerationEvent.Followed followed) {
         Instant now = actor.now();
-        if (!introduced && followed.readable().isPresent()) {
-            introduced = true;
+        if (!announced && followed.readable().isPresent()) {
+            announced = true;
             notBefore = Optional.of(now.plus(CONNECT_TIME));
             pools.announce(followed.generation(), followed.readable().get());
         } else if (notBefore.isEmpty()) {
@@ -317,7 +317,7 @@ final class Handoff {
         }
         events.add(new WriterStopping(actor.now()));
         freezes = 0;
-        // Clients wait: it is written meanwhile. Should this actor be lost before, so is the writer.
+        // Clients are waiting, so this does not wait for the journal. If the actor is lost first, so is the writer.
         computes.tellWriter(GenerationCommand.HandOver.INSTANCE);
         pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
         return new Step.Go("nothing runs", events, after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
@@ -385,15 +385,15 @@ final class Handoff {
 
     // ---- the switch ----------------------------------------------------------------------------------------------
 
-    /** What it may still write counts for nobody: what two Safekeepers have of it is where the candidate begins. */
+    /** Later writes of the old writer do not count: the candidate begins with the WAL that two Safekeepers have. */
     Step onWriterEnded(Existing database) {
         if (database.scaleState() != ScaleState.STOPPING_OLD) {
             return Step.NOTHING;
         }
         actor.timers().cancel(Timer.STOP);
         phase("stop");
-        asking = true;
-        // Its number was written when it began.
+        awaitsQuorum = true;
+        // The candidate's number was persisted when the handoff began.
         quorum.prepare(database, database.scaling().candidate());
         return Step.go(
                 "the quorum has the last of the writer's WAL, or it has ended",
@@ -401,9 +401,9 @@ final class Handoff {
                 new CandidateStarting(actor.now()));
     }
 
-    /** An answer of the quorum is awaited here. */
-    boolean asks() {
-        return asking;
+    /** Returns true if the quorum's next answer is for {@link #onQuorum}. */
+    boolean awaitsQuorum() {
+        return awaitsQuorum;
     }
 
     Step onQuorum(Existing database, Outcome<?> outcome) {
@@ -452,7 +452,7 @@ final class Handoff {
         if (!following || accepting.isEmpty() || configured.isEmpty()) {
             return Step.NOTHING;
         }
-        asking = false;
+        awaitsQuorum = false;
         return Step.go(
                 "the candidate is configured, Safekeepers follow",
                 state -> {
@@ -502,11 +502,12 @@ final class Handoff {
             case RETRY -> {
                 waiting = false;
                 if (state == ScaleState.PREPARING) {
-                    actor.timers().start(Timer.PREPARE, timings.prepareLimit()); // it may have fallen behind meanwhile
+                    // The candidate may have fallen behind meanwhile.
+                    actor.timers().start(Timer.PREPARE, timings.prepareLimit());
                 }
                 yield proceed(database);
             }
-            // The pools answer with Thawed, and what was in the way.
+            // The pools answer with Thawed, which says what blocked the drain.
             case DRAIN ->
                 state == ScaleState.FREEZING || state == ScaleState.DRAINING
                         ? Step.act(() -> pools.tell(PoolsCommand.Resume.INSTANCE))
@@ -516,7 +517,8 @@ final class Handoff {
                     yield Step.NOTHING;
                 }
                 computes.tellWriter(GenerationCommand.Kill.INSTANCE);
-                yield onWriterEnded(database); // the promise for the candidate shuts it out, should it still write
+                // The promises for the candidate fence the old writer, in case it is still writing.
+                yield onWriterEnded(database);
             }
             case SWITCH ->
                 state == ScaleState.STARTING_NEW

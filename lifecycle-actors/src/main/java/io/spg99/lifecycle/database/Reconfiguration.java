@@ -34,7 +34,7 @@ final class Reconfiguration {
         List<DatabaseEvent> events = new ArrayList<>();
         events.add(new TunablesChanged(change.tunables(), actor.now()));
         change.size().filter(size -> size != database.spec().size()).ifPresent(size -> {
-            handoff.forgive();
+            handoff.clearFailures();
             events.add(new SizeChanged(size, actor.now()));
         });
         Step.Go step = new Step.Go("tunables changed", events, state -> {

@@ -116,7 +116,7 @@ final class Removal {
         requests.abandon();
         List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
                 .forEach(actor.timers()::cancel);
-        handoff.over();
+        handoff.cancel();
         creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));
     }
 

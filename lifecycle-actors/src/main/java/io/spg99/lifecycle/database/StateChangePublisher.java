@@ -28,10 +28,10 @@ final class StateChangePublisher {
     private final Clock clock;
     private final Consumer<String> log;
 
-    /** Logged, and not announced yet. */
+    /** The changes that were logged but not sent to the catalog yet. */
     private final List<DatabaseChange> noted = new ArrayList<>();
 
-    /** The last event that was announced; the next one waits for it. */
+    /** The write of the last change. The next write waits for it. */
     private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
 
     StateChangePublisher(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
@@ -42,9 +42,9 @@ final class StateChangePublisher {
     }
 
     /**
-     * Logs it; others hear of it by {@link #announce}.
+     * Logs the changes from one state to another. {@link #announce} sends them to the catalog.
      *
-     * @param events that have led from one to the other
+     * @param events the events that led from {@code before} to {@code after}
      */
     void note(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
         if (before.lifecycle() != after.lifecycle()) {
@@ -61,7 +61,7 @@ final class StateChangePublisher {
         }
     }
 
-    /** Each state that the events lead through. */
+    /** Notes each scale state that the events pass through. */
     private void noteScale(Existing before, List<DatabaseEvent> events, String reason) {
         Existing at = before;
         for (DatabaseEvent event : events) {
@@ -89,7 +89,7 @@ final class StateChangePublisher {
         }
     }
 
-    /** All that was noted since the last time. */
+    /** Sends the catalog every change that was noted since the last call. */
     void announce() {
         noted.forEach(this::announce);
         noted.clear();

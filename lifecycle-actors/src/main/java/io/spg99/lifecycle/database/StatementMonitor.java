@@ -37,7 +37,7 @@ final class StatementMonitor {
         this.computes = computes;
     }
 
-    /** Asks the writer for its running statements. The caller is answered when the writer has reported them or ended. */
+    /** Asks the writer for its running statements. The caller is answered when the writer reports them or ends. */
     void onLook(Existing database, Database.Look look) {
         if (!computes.hasWriter() || database.lifecycle() != Lifecycle.READY) {
             look.replyTo().tell(StatementsSeen.ASLEEP);

@@ -223,7 +223,7 @@ final class Stopping {
                             actor.services().profiles().apply(database.runningProfile()),
                             storage.known(database).storedBytes(),
                             actor.now());
-                    handoff.over();
+                    handoff.cancel();
                     demand.clearInterrupted();
                     cancelDeferred();
                     pools.tell(writerGone(cause));

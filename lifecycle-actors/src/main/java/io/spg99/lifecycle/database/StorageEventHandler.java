@@ -125,7 +125,7 @@ final class StorageEventHandler {
             case CREATING -> creation.resume(database);
             case BOOTING -> boot.onFollowNow(database);
             case READY -> {
-                if (!handoff.asks()) {
+                if (!handoff.awaitsQuorum()) {
                     quorum.followWriter(database, database.writer().orElseThrow());
                 }
             }

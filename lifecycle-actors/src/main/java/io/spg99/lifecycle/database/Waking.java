@@ -119,7 +119,7 @@ final class Waking {
     }
 
     private Step.Go retryOrGiveUp(Existing database, boolean inUse) {
-        if (boot.goesOn(database, inUse)) {
+        if (boot.prepareAgainIfWanted(database, inUse)) {
             return Step.NOTHING;
         }
         computes.abandonWriter();

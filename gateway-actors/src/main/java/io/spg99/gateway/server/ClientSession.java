@@ -110,7 +110,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private @Nullable ByteBuf early;
 
     private @Nullable ServerConnection server;
-    private boolean welcomed;
+    private boolean loginCompleted;
     private boolean told;
     private long waitingSinceNanos = System.nanoTime();
     /** When it was first seen idle in the transaction it is in; zero if it was not, or has sent something since. */
@@ -206,7 +206,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     /** It would hear nothing of what is notified now. */
-    boolean deaf() {
+    boolean listenPending() {
         return server == null && carried.listens();
     }
 
@@ -223,7 +223,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private boolean restsListening() {
-        return welcomed && early == null && onlyListens();
+        return loginCompleted && early == null && onlyListens();
     }
 
     /** The database does not serve it. */
@@ -250,7 +250,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         current.run("", result -> {
             hearing = false;
             heard = freeze;
-            pool.tellDraining();
+            pool.reportDraining();
             proceed();
         });
     }
@@ -265,12 +265,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     /** It cannot move to another writer. */
-    boolean inTheWay() {
+    boolean blocksSwitchover() {
         return !movable(LeaseEvent.Reason.WRITER_LOST);
     }
 
     /** The freeze is over. */
-    void thawed() {
+    void resume() {
         proceed();
     }
 
@@ -346,18 +346,18 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         pool.join(this);
         carried.base().customNames().forEach(pool.values::addCustomName);
         client.config().setAutoRead(true);
-        Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.welcome(carried.base());
+        Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
         if (known.isPresent()) {
             phase = Phase.IDLE;
-            welcome(known.get());
+            completeLogin(known.get());
             proceed();
         } else {
             waitForServer();
         }
     }
 
-    private void welcome(Map<String, String> values) {
-        welcomed = true;
+    private void completeLogin(Map<String, String> values) {
+        loginCompleted = true;
         reported = values;
         gateway.metrics().checkoutWait.record(Duration.ofNanos(waitedNanos()));
         connection.send(out -> {
@@ -378,7 +378,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         pool.enqueue(this);
     }
 
-    void tellThatItWaits(String why) {
+    void noticeWaiting(String why) {
         if (!told) {
             told = true;
             SqlError notice = new SqlError("00000", "database \"" + parameters.get("database") + "\" " + why);
@@ -405,9 +405,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         lent.attach(this);
         if (dedicated) {
             phase = Phase.ACTIVE;
-            welcomed = true;
+            loginCompleted = true;
             gateway.metrics().checkoutWait.record(Duration.ofNanos(waitedNanos()));
-            lent.takeWelcome().ifPresent(client::writeAndFlush);
+            lent.takeLoginResponse().ifPresent(client::writeAndFlush);
             return;
         }
         lent.ownSequences = lent.lastUser == number;
@@ -439,12 +439,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             relistening = true;
             pool.beginsToListen();
         }
-        PutUp.run(on, carried, steps, refusals -> onPrepared(on, refusals));
+        SessionRestore.run(on, carried, steps, refusals -> onPrepared(on, refusals));
     }
 
     private void prepareAgain(ServerConnection on, Step statement) {
         phase = Phase.PREPARING;
-        PutUp.run(on, carried, List.of(statement), refusals -> {
+        SessionRestore.run(on, carried, List.of(statement), refusals -> {
             if (server != on || phase != Phase.PREPARING) {
                 return;
             }
@@ -459,12 +459,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         });
     }
 
-    private void onPrepared(ServerConnection on, List<PutUp.Refusal> refusals) {
+    private void onPrepared(ServerConnection on, List<SessionRestore.Refusal> refusals) {
         if (server != on || phase != Phase.PREPARING) {
             return;
         }
         onListening();
-        if (!welcomed && !refusals.isEmpty()) {
+        if (!loginCompleted && !refusals.isEmpty()) {
             LOG.info("session {}: what its startup packet sets is refused", connection.id);
             server = null;
             pool.cut(on);
@@ -473,7 +473,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
         Optional<SqlError> withoutRole = refusals.stream()
                 .filter(refusal -> refusal.step().kind() == Step.Kind.ROLE)
-                .map(PutUp.Refusal::error)
+                .map(SessionRestore.Refusal::error)
                 .findFirst();
         if (withoutRole.isPresent() && !requests.leavesRole(early)) {
             // As somebody else the client might do more than it may. It lives on, and can choose another role.
@@ -503,9 +503,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     private void ready(ServerConnection on) {
         phase = Phase.ACTIVE;
-        if (!welcomed) {
+        if (!loginCompleted) {
             pool.values.learnWelcome(carried.base(), on.reported);
-            welcome(on.reported);
+            completeLogin(on.reported);
             settle();
         } else if (!reported.equals(on.reported)) {
             tellParameters(on.reported);
@@ -532,7 +532,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
         reading = true;
         pool.received += bytes.readableBytes();
-        pool.stir();
+        pool.markActive();
         idleInTransactionNanos = 0;
         ByteBuf before = early;
         if (before == null) {
@@ -564,7 +564,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private void proceed() {
         while ((phase == Phase.IDLE || phase == Phase.ACTIVE || skipped.active()) && early != null) {
             // A session that listens begins nothing either; one that is in the way may end what pins it.
-            boolean frozen = phase == Phase.ACTIVE && pool.frozen() && !running() && !inTheWay();
+            boolean frozen = phase == Phase.ACTIVE && pool.frozen() && !running() && !blocksSwitchover();
             if (!skipped.active() && (requests.blocked() || frozen || hearing)) {
                 break;
             }
@@ -859,7 +859,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 prepare(current, missing);
             }
         }
-        pool.tellDraining();
+        pool.reportDraining();
     }
 
     // ---- cancel
@@ -873,12 +873,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     private void onCancel(CompletableFuture<Done> done) {
         ServerConnection current = server;
-        if (!welcomed && (phase == Phase.WAITING || phase == Phase.PREPARING)) {
+        if (!loginCompleted && (phase == Phase.WAITING || phase == Phase.PREPARING)) {
             fail(CANCELED);
         } else if (phase == Phase.ACTIVE && responses.inFlight() && current != null) {
             cancelBackend(current).thenAccept(done::complete);
             return;
-        } else if (welcomed && queued()) {
+        } else if (loginCompleted && queued()) {
             cancelQueued();
         }
         done.complete(Done.getInstance());

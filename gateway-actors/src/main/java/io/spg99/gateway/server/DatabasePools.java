@@ -137,10 +137,10 @@ final class DatabasePools {
     }
 
     /** Whether clients of another pool that listened are not listening again yet. */
-    boolean othersAreDeaf(ServerPool asking) {
+    boolean othersHaveListenPending(ServerPool asking) {
         // Asked for each transaction.
         for (ServerPool pool : pools) {
-            if (pool != asking && pool.deaf()) {
+            if (pool != asking && pool.listenPending()) {
                 return true;
             }
         }

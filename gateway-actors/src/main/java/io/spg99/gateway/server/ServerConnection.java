@@ -42,7 +42,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     private boolean connected;
     /** What the backend showed at its login. */
-    private @Nullable ByteBuf welcome;
+    private @Nullable ByteBuf loginResponse;
 
     /** What its session consists of. */
     final ServerSession state = new ServerSession();
@@ -133,9 +133,9 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     /** Its login, for the session it was made for; to be freed by the caller. */
-    Optional<ByteBuf> takeWelcome() {
-        Optional<ByteBuf> bytes = Optional.ofNullable(welcome);
-        welcome = null;
+    Optional<ByteBuf> takeLoginResponse() {
+        Optional<ByteBuf> bytes = Optional.ofNullable(loginResponse);
+        loginResponse = null;
         return bytes;
     }
 
@@ -244,7 +244,7 @@ final class ServerConnection implements BackendConnection.Listener {
         if (owner == null) {
             forClient.release();
         } else {
-            welcome = forClient;
+            loginResponse = forClient;
         }
         pool.onConnected(this);
     }
@@ -316,7 +316,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     /** Frees what it holds; the backend is closed by the caller. */
     void release() {
-        takeWelcome().ifPresent(ByteBuf::release);
+        takeLoginResponse().ifPresent(ByteBuf::release);
         InternalQuery current = query;
         query = null;
         done = null;

@@ -111,7 +111,7 @@ final class ServerPool implements LeaseHolder {
     /** Clients that were given this pool and have not gone. */
     private final AtomicInteger clients = new AtomicInteger();
     /** Somebody here listened, and does not yet again. */
-    private volatile boolean deaf;
+    private volatile boolean listenPending;
     /** When nothing could be lent at all, as last seen: whoever waited for that waits for a free connection from then on. */
     private long closedNanos = System.nanoTime();
     /** Who waits until nothing runs. */
@@ -134,7 +134,7 @@ final class ServerPool implements LeaseHolder {
     /** Nobody has asked for anything for a while. */
     private boolean quiet;
     /** Somebody has, since the last tick. */
-    private boolean stirred;
+    private boolean activeSinceTick;
     /** Counted sessions that do not keep the database awake, as told to it: some only if it is quiet. */
     private int resting;
 
@@ -167,7 +167,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** What a client with such settings is shown, if that is known and the database is there for it. */
-    Optional<Map<String, String>> welcome(Settings base) {
+    Optional<Map<String, String>> startupParameters(Settings base) {
         return lease == null || frozen() ? Optional.empty() : values.welcome(base);
     }
 
@@ -192,8 +192,8 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** From any thread. */
-    boolean deaf() {
-        return deaf;
+    boolean listenPending() {
+        return listenPending;
     }
 
     private boolean remove(ServerConnection server) {
@@ -234,7 +234,7 @@ final class ServerPool implements LeaseHolder {
             linger = null;
         }
         sessions.add(session);
-        stir();
+        markActive();
         startTick();
         if (session.counted()) {
             counted++;
@@ -247,8 +247,8 @@ final class ServerPool implements LeaseHolder {
         if (!sessions.remove(session)) {
             return;
         }
-        if (deaf) {
-            lookWhoIsDeaf();
+        if (listenPending) {
+            updateListenPending();
         }
         if (session.dedicated()) {
             List.copyOf(servers).stream()
@@ -275,8 +275,8 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** A client asks for something. */
-    void stir() {
-        stirred = true;
+    void markActive() {
+        activeSinceTick = true;
         if (quiet) {
             quiet = false;
             resting = 0;
@@ -286,8 +286,8 @@ final class ServerPool implements LeaseHolder {
 
     /** Connections that ask for nothing do not keep the database awake, unless their sessions hold what would be lost. */
     private void lookIfQuiet() {
-        boolean silent = !stirred;
-        stirred = false;
+        boolean silent = !activeSinceTick;
+        activeSinceTick = false;
         if (silent && !quiet && sessions.stream().noneMatch(ClientSession::running)) {
             quiet = true;
             resting = (int) sessions.stream()
@@ -431,18 +431,18 @@ final class ServerPool implements LeaseHolder {
 
     /** Somebody is about to listen again, after a move: until then nobody may notify, or it would never be heard. */
     private boolean listening() {
-        return relistening > 0 || all.othersAreDeaf(this);
+        return relistening > 0 || all.othersHaveListenPending(this);
     }
 
     private void listenAgain() {
         sessions.stream().filter(ClientSession::listensNowhere).toList().forEach(ClientSession::listenAgain);
-        lookWhoIsDeaf();
+        updateListenPending();
     }
 
-    private void lookWhoIsDeaf() {
-        boolean before = deaf;
-        deaf = relistening > 0 || sessions.stream().anyMatch(ClientSession::deaf);
-        if (before && !deaf) {
+    private void updateListenPending() {
+        boolean before = listenPending;
+        listenPending = relistening > 0 || sessions.stream().anyMatch(ClientSession::listenPending);
+        if (before && !listenPending) {
             all.others(this, ServerPool::serve);
         }
     }
@@ -453,7 +453,7 @@ final class ServerPool implements LeaseHolder {
 
     void listensAgain() {
         relistening--;
-        lookWhoIsDeaf();
+        updateListenPending();
         serve();
     }
 
@@ -570,7 +570,7 @@ final class ServerPool implements LeaseHolder {
         }
         server.idleSinceNanos = System.nanoTime();
         idle.addLast(server);
-        tellDraining();
+        reportDraining();
         if (!waiting.isEmpty()) {
             serve();
         }
@@ -626,7 +626,7 @@ final class ServerPool implements LeaseHolder {
         server.detach();
         server.backend().terminate();
         server.release();
-        tellDraining();
+        reportDraining();
     }
 
     /** Closes it at once, whatever is under way in it. */
@@ -636,7 +636,7 @@ final class ServerPool implements LeaseHolder {
             server.detach();
             server.backend().close();
             server.release();
-            tellDraining();
+            reportDraining();
         }
         serve();
     }
@@ -739,7 +739,7 @@ final class ServerPool implements LeaseHolder {
         if (user != null) {
             user.serverClosed(server);
         }
-        tellDraining();
+        reportDraining();
         serve();
     }
 
@@ -871,7 +871,7 @@ final class ServerPool implements LeaseHolder {
         // Should the word to go on be lost.
         thaw = loop.schedule(() -> onResumed(next.freeze()), next.limit().toMillis(), TimeUnit.MILLISECONDS);
         toldRunning = -1;
-        tellDraining();
+        reportDraining();
     }
 
     @Override
@@ -884,7 +884,7 @@ final class ServerPool implements LeaseHolder {
             unfreeze();
             if (!paused) {
                 serve();
-                List.copyOf(sessions).forEach(ClientSession::thawed);
+                List.copyOf(sessions).forEach(ClientSession::resume);
             }
         }
     }
@@ -933,7 +933,7 @@ final class ServerPool implements LeaseHolder {
             paused = true;
             whenQuiet.add(quiet);
             loop.schedule(() -> onPauseLimit(quiet), limit.toMillis(), TimeUnit.MILLISECONDS);
-            tellDraining();
+            reportDraining();
         });
         return quiet;
     }
@@ -958,7 +958,7 @@ final class ServerPool implements LeaseHolder {
         paused = false;
         if (!frozen()) {
             serve();
-            List.copyOf(sessions).forEach(ClientSession::thawed);
+            List.copyOf(sessions).forEach(ClientSession::resume);
         }
     }
 
@@ -988,7 +988,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** Something may have ended: tells what is left, if that has changed. */
-    void tellDraining() {
+    void reportDraining() {
         if (!frozen()) {
             return;
         }
@@ -999,7 +999,7 @@ final class ServerPool implements LeaseHolder {
             ClientSession user = server.session();
             if (user != null && user.running()) {
                 running++;
-            } else if (user != null && user.inTheWay()) {
+            } else if (user != null && user.blocksSwitchover()) {
                 pinned++;
             } else if (user != null
                     && freeze.isPresent()
@@ -1068,7 +1068,7 @@ final class ServerPool implements LeaseHolder {
             }
             server.release();
         }
-        lookWhoIsDeaf();
+        updateListenPending();
         if (reason == LeaseEvent.Reason.DELETED) {
             List.copyOf(sessions).forEach(ClientSession::databaseGone);
         }
@@ -1114,8 +1114,8 @@ final class ServerPool implements LeaseHolder {
     private void onTick() {
         long now = System.nanoTime();
         askedForRoom = false;
-        if (deaf) {
-            lookWhoIsDeaf();
+        if (listenPending) {
+            updateListenPending();
         }
         lookAtQueue();
         lookIfQuiet();
@@ -1132,7 +1132,7 @@ final class ServerPool implements LeaseHolder {
             if (waited >= limit.toNanos()) {
                 late.add(session);
             } else if (waited >= notice.toNanos()) {
-                session.tellThatItWaits(
+                session.noticeWaiting(
                         lease == null
                                 ? "is waking up"
                                 : freeze.isPresent() ? "is moving" : paused ? "is paused" : "has no free connection");

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * Runs what is missing in a server connection: in as few queries as can be, and if one of them fails step by step, so that one
  * that is refused spoils no other.
  */
-final class PutUp {
+final class SessionRestore {
 
     /** What could not be done, and why. */
     record Refusal(Step step, SqlError error) {}
@@ -37,7 +37,7 @@ final class PutUp {
     private final Consumer<List<Refusal>> whenDone;
     private final List<Refusal> refusals = new ArrayList<>();
 
-    private PutUp(ServerConnection on, Step limit, Consumer<List<Refusal>> whenDone) {
+    private SessionRestore(ServerConnection on, Step limit, Consumer<List<Refusal>> whenDone) {
         this.on = on;
         this.limit = limit;
         this.whenDone = whenDone;
@@ -45,7 +45,7 @@ final class PutUp {
 
     /** @param whenDone told what was refused; never called if the connection is lost */
     static void run(ServerConnection on, CarriedSession session, List<Step> steps, Consumer<List<Refusal>> whenDone) {
-        new PutUp(on, session.restored(LIMIT), whenDone).together(steps);
+        new SessionRestore(on, session.restored(LIMIT), whenDone).together(steps);
     }
 
     private void together(List<Step> steps) {

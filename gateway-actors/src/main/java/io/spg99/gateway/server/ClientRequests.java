@@ -5,6 +5,7 @@ import static io.spg99.gateway.wire.PlainRequests.stringEnd;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
@@ -128,7 +129,7 @@ final class ClientRequests {
         this.plain = plain;
         this.tracker = tracker;
         this.responses = responses;
-        names = new StatementNames(pool.statements);
+        names = new StatementNames(pool.sharedData().statements());
         plainRequests = new PlainRequests(reader, tracker, responses);
     }
 
@@ -141,7 +142,7 @@ final class ClientRequests {
 
     boolean blocked() {
         StatementNames.Awaited awaited = blockedOn;
-        return awaited != null && !awaited.finished;
+        return awaited != null && !awaited.finished();
     }
 
     Step unprepared() {
@@ -286,7 +287,7 @@ final class ClientRequests {
 
     /** Passes a message on with another name in the place of the client's. */
     private void rename(ByteBuf in, int unit, int from, int to, byte[] name, ServerConnection server) {
-        ByteBuf head = pool.allocator().buffer(from - unit + name.length);
+        ByteBuf head = PooledByteBufAllocator.DEFAULT.buffer(from - unit + name.length);
         head.writeByte(in.getByte(unit))
                 .writeInt(in.getInt(unit + 1) - (to - from) + name.length)
                 .writeBytes(in, unit + Protocol.HEADER_BYTES, from - unit - Protocol.HEADER_BYTES)
@@ -377,24 +378,25 @@ final class ClientRequests {
     }
 
     private void noteNames(int statementEffects, ByteBuf in, int from, int end, ServerConnection server) {
-        if ((statementEffects & Effects.ANY_SETTING) != 0 && !server.state.reports()) {
+        if ((statementEffects & Effects.ANY_SETTING) != 0 && !server.state().reports()) {
             CUSTOM_NAME
                     .matcher(string(in, from, Math.min(end, from + MAX_SEARCHED)))
                     .results()
-                    .forEach(name ->
-                            namesLost |= !pool.values.addCustomName(name.group().toLowerCase(Locale.ROOT)));
+                    .forEach(name -> namesLost |= !pool.sharedData()
+                            .values()
+                            .addCustomName(name.group().toLowerCase(Locale.ROOT)));
         }
     }
 
     /** @return whether it has to wait until the values of another session are forgotten */
     private boolean readsForeignSequences(int statementEffects, ServerConnection server) {
-        if ((statementEffects & Effects.SEQUENCE) == 0 || server.state.reports()) {
+        if ((statementEffects & Effects.SEQUENCE) == 0 || server.state().reports()) {
             return false;
         }
-        pool.sequences = true;
+        pool.sharedData().markSequencesRead();
         boolean alone = alone();
         readsSequences |= alone;
-        return alone && !server.ownSequences;
+        return alone && !server.ownSequences();
     }
 
     private Outcome onQuery(ByteBuf in, int index, int end, boolean whole, ServerConnection server) {
@@ -448,7 +450,7 @@ final class ClientRequests {
 
     private void forgetUnnamed(ServerConnection server) {
         unnamed = null;
-        server.unnamed = null;
+        server.forgetUnnamed();
     }
 
     // ---- prepared statements
@@ -491,7 +493,7 @@ final class ClientRequests {
         scanText(in, text, end);
         messageName = name;
         if (!whole) {
-            ServerStatement large = pool.statements.own(UNNAMED, Effects.OPAQUE, Statement.COMMIT);
+            ServerStatement large = pool.sharedData().statements().own(UNNAMED, Effects.OPAQUE, Statement.COMMIT);
             prepare(in, index, nameStart, nameEnd, name, new ClientStatement(large, name.isEmpty(), false), server);
             return Outcome.DONE;
         }
@@ -519,15 +521,18 @@ final class ClientRequests {
         byte[] body = ByteBufUtil.getBytes(in, text, end - text, true);
         if (name.isEmpty()) {
             boolean carried = body.length <= MAX_UNNAMED;
-            ServerStatement own = pool.statements.own(carried ? body : UNNAMED, statementEffects, scanner.verdict());
+            ServerStatement own =
+                    pool.sharedData().statements().own(carried ? body : UNNAMED, statementEffects, scanner.verdict());
             prepare(in, index, nameStart, nameEnd, name, new ClientStatement(own, true, carried), server);
             return Outcome.DONE;
         }
-        Optional<ServerStatement> shared =
-                parsing.flatMap(key -> pool.statements.acquire(body, key, statementEffects, scanner.verdict()));
+        Optional<ServerStatement> shared = parsing.flatMap(
+                key -> pool.sharedData().statements().acquire(body, key, statementEffects, scanner.verdict()));
         ClientStatement statement = shared.map(known2 -> new ClientStatement(known2, false, true))
                 .orElseGet(() -> new ClientStatement(
-                        pool.statements.own(body, statementEffects, scanner.verdict()), false, parsing.isEmpty()));
+                        pool.sharedData().statements().own(body, statementEffects, scanner.verdict()),
+                        false,
+                        parsing.isEmpty()));
         prepare(in, index, nameStart, nameEnd, name, statement, server);
         return Outcome.DONE;
     }
@@ -543,7 +548,7 @@ final class ClientRequests {
             ServerConnection server) {
         if (statement.unnamed) {
             unnamed = statement;
-            server.unnamed = statement;
+            server.rememberUnnamed(statement);
             responses.add(new ParseUnnamed(statement, server, null));
             return;
         }
@@ -556,7 +561,7 @@ final class ClientRequests {
     }
 
     private void closeOn(ServerStatement statement, ByteBuf in, int index, ServerConnection server) {
-        ByteBuf close = pool.allocator().buffer(64);
+        ByteBuf close = PooledByteBufAllocator.DEFAULT.buffer(64);
         ClientMessages.close(close, statement.name());
         put(in, index, server, close);
         responses.add(new OwnClose(server.has(statement) ? statement : null, server));
@@ -564,7 +569,7 @@ final class ClientRequests {
     }
 
     private void closeEldest(ByteBuf in, int index, ServerConnection server) {
-        server.eldestBeyond(pool.gateway.settings().pool().preparedPerServer())
+        server.eldestBeyond(pool.gateway().settings().pool().preparedPerServer())
                 .ifPresent(eldest -> closeOn(eldest, in, index, server));
     }
 
@@ -574,13 +579,13 @@ final class ClientRequests {
      * @return false if an answer has to come first
      */
     private boolean ensure(ClientStatement statement, ByteBuf in, int index, ServerConnection server) {
-        boolean there = statement.unnamed ? server.unnamed == statement : server.has(statement.server);
+        boolean there = statement.unnamed ? server.hasUnnamed(statement) : server.has(statement.server);
         if (there || statement.stale || !statement.carried) {
             return true;
         }
-        ByteBuf own = pool.allocator().buffer(statement.server.body().length + 128);
+        ByteBuf own = PooledByteBufAllocator.DEFAULT.buffer(statement.server.body().length + 128);
         if (statement.unnamed) {
-            server.unnamed = statement;
+            server.rememberUnnamed(statement);
         } else {
             closeEldest(in, index, server);
             // It should not be there; if it is after all, this spares an error.
@@ -718,7 +723,7 @@ final class ClientRequests {
     /** DEALLOCATE wants something to end. An empty text can be prepared in any transaction, also in one that has failed. */
     private void putUpEmpty(ClientStatement statement, ByteBuf in, int index, ServerConnection server) {
         if (!server.has(statement.server)) {
-            ByteBuf own = pool.allocator().buffer(64);
+            ByteBuf own = PooledByteBufAllocator.DEFAULT.buffer(64);
             ClientMessages.close(own, statement.server.name());
             ClientMessages.parse(own, statement.server.name(), EMPTY_TEXT);
             responses.add(new OwnClose(null, server));
@@ -730,7 +735,7 @@ final class ClientRequests {
     private void onDeallocate(
             ByteBuf in, int index, int end, String name, ClientStatement statement, ServerConnection server) {
         putUpEmpty(statement, in, index, server);
-        ByteBuf query = pool.allocator().buffer(64);
+        ByteBuf query = PooledByteBufAllocator.DEFAULT.buffer(64);
         ClientMessages.query(query, deallocate(statement));
         put(in, index, server, query);
         runStart = end;
@@ -749,15 +754,15 @@ final class ClientRequests {
         byte[] sql = deallocate(ended).getBytes(StandardCharsets.US_ASCII);
         byte[] body = Arrays.copyOf(sql, sql.length + types.length);
         System.arraycopy(types, 0, body, sql.length, types.length);
-        ByteBuf parse = pool.allocator().buffer(body.length + 16);
+        ByteBuf parse = PooledByteBufAllocator.DEFAULT.buffer(body.length + 16);
         ClientMessages.parse(parse, UNNAMED, body);
         put(in, index, server, parse);
         runStart = end;
         tracker.parse("", Statement.OTHER);
-        ServerStatement own = pool.statements.own(body, 0, Statement.OTHER);
+        ServerStatement own = pool.sharedData().statements().own(body, 0, Statement.OTHER);
         ClientStatement statement = new ClientStatement(own, true, true);
         unnamed = statement;
-        server.unnamed = statement;
+        server.rememberUnnamed(statement);
         server.forget(ended.server);
         responses.add(new ParseUnnamed(statement, server, names.take(name, ended)));
     }
@@ -792,8 +797,8 @@ final class ClientRequests {
             if (unnamed == statement) {
                 unnamed = null;
             }
-            if (server.unnamed == statement) {
-                server.unnamed = null;
+            if (server.hasUnnamed(statement)) {
+                server.forgetUnnamed();
             }
         }
     }
@@ -813,7 +818,7 @@ final class ClientRequests {
 
         @Override
         protected void described(long fingerprint) {
-            statement.described = fingerprint;
+            statement.rememberDescription(fingerprint);
         }
     }
 
@@ -848,7 +853,7 @@ final class ClientRequests {
         @Override
         protected void undone() {
             if (statement.unnamed) {
-                server.unnamed = null;
+                server.forgetUnnamed();
             } else {
                 server.forget(statement.server);
             }
@@ -872,17 +877,17 @@ final class ClientRequests {
 
         @Override
         protected void described(long fingerprint) {
-            statement.stale = statement.described != fingerprint;
+            statement.checkDescription(fingerprint);
         }
 
         @Override
         protected void answered() {
-            answer.finished = true;
+            answer.finish();
         }
 
         @Override
         protected void undone() {
-            answer.finished = true;
+            answer.finish();
         }
     }
 

@@ -147,7 +147,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         this.client = connection.channel;
         this.parameters = parameters;
         this.dedicated = dedicated;
-        carried = new CarriedSession(base, pool.values::only, gateway.metrics()::pinned);
+        carried = new CarriedSession(base, pool.sharedData().values()::only, gateway.metrics()::pinned);
         counted = !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
         number = gateway.ids().incrementAndGet();
         requests = new ClientRequests(pool, carried, dedicated, tracker, responses, answers);
@@ -320,17 +320,17 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         client.config().setAutoRead(false);
-        if (pool.loop.inEventLoop()) {
+        if (pool.loop().inEventLoop()) {
             joined();
             return;
         }
         client.deregister()
-                .addListener(deregistered -> pool.loop.register(client).addListener(registered -> {
+                .addListener(deregistered -> pool.loop().register(client).addListener(registered -> {
                     if (registered.isSuccess()) {
-                        pool.loop.execute(this::joined);
+                        pool.loop().execute(this::joined);
                     } else {
                         client.close();
-                        pool.loop.execute(this::end);
+                        pool.loop().execute(this::end);
                     }
                 }));
     }
@@ -344,7 +344,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         pool.join(this);
-        carried.base().customNames().forEach(pool.values::addCustomName);
+        carried.base().customNames().forEach(pool.sharedData().values()::addCustomName);
         client.config().setAutoRead(true);
         Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
         if (known.isPresent()) {
@@ -392,7 +392,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             pool.giveBack(lent);
             return;
         }
-        pool.waitedNanos += waitedNanos();
+        pool.traffic().waitedForServer(waitedNanos());
         take(lent);
         if (phase != Phase.PREPARING) {
             proceed();
@@ -410,11 +410,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             lent.takeLoginResponse().ifPresent(client::writeAndFlush);
             return;
         }
-        lent.ownSequences = lent.lastUser == number;
-        List<Step> missing = missing(lent);
-        lent.lastUser = number;
+        List<Step> missing = missing(lent, lent.beginUse(number));
         if (missing.isEmpty()) {
-            carried.takenTo(lent.state);
+            carried.takenTo(lent.state());
             ready(lent);
         } else {
             gateway.metrics().resets.increment();
@@ -422,10 +420,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
     }
 
-    private List<Step> missing(ServerConnection on) {
-        boolean unknown = !on.state.reports() && on.lastUser != 0 && on.lastUser != number;
-        List<Step> missing = unknown ? carried.missingBehindOthers(on.state) : carried.missingOn(on.state);
-        if (!pool.sequences || on.ownSequences || on.state.reports()) {
+    private List<Step> missing(ServerConnection on, boolean afterAnother) {
+        boolean unknown = !on.state().reports() && afterAnother;
+        List<Step> missing = unknown ? carried.missingBehindOthers(on.state()) : carried.missingOn(on.state());
+        if (!pool.sharedData().sequencesRead()
+                || on.ownSequences()
+                || on.state().reports()) {
             return missing;
         }
         List<Step> all = new ArrayList<>(missing);
@@ -484,8 +484,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         refusals.forEach(refusal -> carried.refused(refusal.step()));
-        carried.putUp(on.state);
-        on.ownSequences |= pool.sequences;
+        carried.putUp(on.state());
+        if (pool.sharedData().sequencesRead()) {
+            on.sequencesDiscarded();
+        }
         ready(on);
         proceed();
         if (phase == Phase.ACTIVE && early == null && transactionOver()) {
@@ -504,11 +506,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private void ready(ServerConnection on) {
         phase = Phase.ACTIVE;
         if (!loginCompleted) {
-            pool.values.learnWelcome(carried.base(), on.reported);
-            completeLogin(on.reported);
+            pool.sharedData().values().learnWelcome(carried.base(), on.reported());
+            completeLogin(on.reported());
             settle();
-        } else if (!reported.equals(on.reported)) {
-            tellParameters(on.reported);
+        } else if (!reported.equals(on.reported())) {
+            tellParameters(on.reported());
         }
     }
 
@@ -531,7 +533,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         reading = true;
-        pool.received += bytes.readableBytes();
+        pool.traffic().receivedFromClient(bytes.readableBytes());
         pool.markActive();
         idleInTransactionNanos = 0;
         ByteBuf before = early;
@@ -670,7 +672,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         ServerConnection current = server;
         boolean forClient = current == null || current.parameter(name, value);
         if (current != null && !dedicated) {
-            reported = current.reported;
+            reported = current.reported();
         }
         return forClient;
     }
@@ -699,7 +701,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         if (forward.isReadable()) {
-            pool.sent += forward.readableBytes();
+            pool.traffic().sentToClient(forward.readableBytes());
             client.write(forward);
         } else {
             forward.release();
@@ -799,7 +801,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         if (current == null) {
             return;
         }
-        pool.transactions++;
+        pool.traffic().transactionEnded();
         int effects = requests.effects();
         if ((effects & Effects.LOAD) != 0) {
             carried.keep(PinReason.LOAD);
@@ -810,10 +812,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         if (requests.readsSequences()) {
             carried.keep(PinReason.SEQUENCE);
         }
-        if (carried.transactionEnded(current.state) == CarriedSession.Next.ASK) {
+        if (carried.transactionEnded(current.state()) == CarriedSession.Next.ASK) {
             phase = Phase.ASKING;
-            String question =
-                    current.state.reports() ? SessionReport.held() : SessionReport.all(pool.values.customNames());
+            String question = current.state().reports()
+                    ? SessionReport.held()
+                    : SessionReport.all(pool.sharedData().values().customNames());
             current.run(question, result -> onAnswer(current, result));
         } else {
             requests.transactionEnded();
@@ -826,7 +829,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         phase = Phase.ACTIVE;
-        carried.answered(from.state, result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
+        carried.answered(
+                from.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
         if (requests.namesLost()) {
             carried.keep(PinReason.HIDDEN);
         }
@@ -851,10 +855,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             phase = Phase.IDLE;
             current.backend().setReading(true);
             pool.giveBack(current);
-        } else if (!current.state.settings().equals(carried.settings())
+        } else if (!current.state().settings().equals(carried.settings())
                 && !carried.held().contains(PinReason.NOT_UNDERSTOOD)) {
             // A RESET went back to what the server has, not to what this client's startup packet says.
-            List<Step> missing = missing(current);
+            List<Step> missing = missing(current, false);
             if (!missing.isEmpty()) {
                 prepare(current, missing);
             }
@@ -867,7 +871,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     /** A cancel request of this session's client. From any thread. */
     CompletionStage<Done> cancel() {
         CompletableFuture<Done> done = new CompletableFuture<>();
-        pool.loop.execute(() -> onCancel(done));
+        pool.loop().execute(() -> onCancel(done));
         return done;
     }
 
@@ -876,7 +880,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         if (!loginCompleted && (phase == Phase.WAITING || phase == Phase.PREPARING)) {
             fail(CANCELED);
         } else if (phase == Phase.ACTIVE && responses.inFlight() && current != null) {
-            cancelBackend(current).thenAccept(done::complete);
+            current.cancel().thenAccept(done::complete);
             return;
         } else if (loginCompleted && queued()) {
             cancelQueued();
@@ -892,18 +896,6 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             case JOINING, IDLE, ABANDONED, CLOSED -> false;
         };
         return unseen && !skipped.active() && early != null && early.isReadable();
-    }
-
-    private CompletionStage<Done> cancelBackend(ServerConnection current) {
-        current.cancelBegins();
-        return BackendCancel.send(gateway, current.lease(), current.key(), pool.loop)
-                .thenApply(sent -> {
-                    pool.loop.execute(() -> {
-                        current.cancelEnds();
-                        pool.cancelled(current);
-                    });
-                    return sent;
-                });
     }
 
     /** The request is answered as if it had been cancelled while it ran. A session that listens goes on waiting for that. */
@@ -1026,13 +1018,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         current.backend().flush();
         current.backend().setReading(true);
         long grace = gateway.settings().times().abandonedQueryGrace().toMillis();
-        pool.loop.schedule(() -> onAbandonedTooLong(current), grace, TimeUnit.MILLISECONDS);
+        pool.loop().schedule(() -> onAbandonedTooLong(current), grace, TimeUnit.MILLISECONDS);
     }
 
     private void onAbandonedTooLong(ServerConnection current) {
         if (phase == Phase.ABANDONED) {
             LOG.info("session {}: cancels a query whose client is gone", connection.id);
-            cancelBackend(current).thenAccept(done -> pool.loop.execute(this::end));
+            current.cancel().thenAccept(done -> pool.loop().execute(this::end));
         }
     }
 

@@ -66,7 +66,7 @@ final class DatabasePools {
     }
 
     private boolean isTaken(EventLoop loop) {
-        return pools.stream().anyMatch(pool -> pool.loop.equals(loop));
+        return pools.stream().anyMatch(pool -> pool.loop().equals(loop));
     }
 
     List<ServerPool> all() {
@@ -121,7 +121,7 @@ final class DatabasePools {
         Optional<ServerPool> richest = pools.stream()
                 .filter(pool -> pool.connections() > wanting.connections() + 1)
                 .max(Comparator.comparingInt(ServerPool::connections));
-        richest.ifPresent(pool -> pool.loop.execute(() -> pool.giveUpFor(wanting)));
+        richest.ifPresent(pool -> pool.loop().execute(() -> pool.giveUpFor(wanting)));
         return richest.isPresent();
     }
 
@@ -131,7 +131,7 @@ final class DatabasePools {
     void others(ServerPool asking, Consumer<ServerPool> call) {
         for (ServerPool pool : pools) {
             if (pool != asking) {
-                pool.loop.execute(() -> call.accept(pool));
+                pool.loop().execute(() -> call.accept(pool));
             }
         }
     }

@@ -302,7 +302,7 @@ public final class GatewayServer {
         }
         if (late || context.connections().isEmpty()) {
             // The loops do what they were given before they end.
-            context.pools().all().forEach(pool -> pool.loop.execute(pool::sumTraffic));
+            context.pools().all().forEach(pool -> pool.loop().execute(pool.traffic()::publish));
             // In case the actor system is gone already and nobody answers the Stop.
             loops.schedule(this::stopLoops, 1, TimeUnit.SECONDS);
             context.registry().tell(new GatewayRegistry.Stop(this::stopLoops));

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.lease.Lease;
@@ -13,58 +14,58 @@ import io.spg99.gateway.wire.BackendLogin;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlError;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server connection of a pool: a backend, what is known of the session in it, and who uses it. Confined to the pool's
- * event loop.
+ * One server connection of a pool: its backend, what is known about the PostgreSQL session in it, and the client
+ * session that uses it. Confined to the pool's event loop.
  */
 final class ServerConnection implements BackendConnection.Listener {
 
     private static final String STANDBY = "in_hot_standby";
 
     private final ServerPool pool;
-    /** The session it was made for and ends with; null for one that is lent. */
+    /** The dedicated session that this connection was opened for and ends with; null for a shared connection. */
     private final @Nullable ClientSession owner;
+
+    private final long openedNanos = System.nanoTime();
+    private final Instant began = Instant.now();
 
     private @Nullable BackendConnection backend;
     private @Nullable ClientSession session;
     private @Nullable InternalQuery query;
     private @Nullable Consumer<InternalQuery.Result> done;
-    /** Cancel requests on their way: who has it next must not be hit. */
+    /** Cancel requests in flight. They must not hit the next session, so the connection is not assigned meanwhile. */
     private int cancels;
 
     private boolean connected;
-    /** What the backend showed at its login. */
+    /** The backend's answer to the login, kept for the owner. */
     private @Nullable ByteBuf loginResponse;
+    /** The connection is closed as soon as no session uses it. */
+    private boolean outdated;
 
-    /** What its session consists of. */
-    final ServerSession state = new ServerSession();
-    /** Parameters that PostgreSQL reports; interned by the pool. */
-    Map<String, String> reported = Map.of();
-    /** The one parsed last without a name. */
-    @Nullable
-    ClientStatement unnamed;
-    /** Number of the session that used it last; zero at first. */
-    long lastUser;
-    /** What was last taken from sequences here was taken by its user of now. */
-    boolean ownSequences;
+    private long idleSinceNanos;
 
-    /** Prepared statements, the longest unused first. */
+    private final ServerSession state = new ServerSession();
+    /** The parameters that PostgreSQL reports; interned by the pool. */
+    private Map<String, String> reported = Map.of();
+    /** Named prepared statements, the least recently used first. */
     private final LinkedHashMap<ServerStatement, Boolean> prepared = new LinkedHashMap<>(16, 0.75f, true);
 
-    final long bornNanos = System.nanoTime();
-    final Instant began = Instant.now();
-    /** To be closed when nobody uses it any more. */
-    boolean outdated;
-
-    long idleSinceNanos;
+    private @Nullable ClientStatement unnamed;
+    /** The number of the session that used this connection last; zero at first. */
+    private long lastUser;
+    /** The values of currval and lastval in the backend belong to the current session. */
+    private boolean ownSequences;
 
     private ServerConnection(ServerPool pool, @Nullable ClientSession owner) {
         this.pool = pool;
@@ -74,7 +75,7 @@ final class ServerConnection implements BackendConnection.Listener {
     /**
      * Begins to connect.
      *
-     * @param ahead there is no lease yet, only the expectation of this one
+     * @param ahead the lease is expected but not granted yet
      */
     static ServerConnection connect(
             ServerPool pool,
@@ -85,8 +86,8 @@ final class ServerConnection implements BackendConnection.Listener {
             boolean ahead) {
         ServerConnection server = new ServerConnection(pool, owner);
         server.backend = ahead
-                ? BackendConnection.connectAhead(pool.gateway, lease, parameters, loop, server)
-                : BackendConnection.connect(pool.gateway, lease, parameters, loop, server);
+                ? BackendConnection.connectAhead(pool.gateway(), lease, parameters, loop, server)
+                : BackendConnection.connect(pool.gateway(), lease, parameters, loop, server);
         return server;
     }
 
@@ -132,7 +133,7 @@ final class ServerConnection implements BackendConnection.Listener {
         session = null;
     }
 
-    /** Its login, for the session it was made for; to be freed by the caller. */
+    /** The backend's answer to the login, for the owner. The caller releases the buffer. */
     Optional<ByteBuf> takeLoginResponse() {
         Optional<ByteBuf> bytes = Optional.ofNullable(loginResponse);
         loginResponse = null;
@@ -155,7 +156,67 @@ final class ServerConnection implements BackendConnection.Listener {
                 generation());
     }
 
+    // ---- age
+
+    void markOutdated() {
+        outdated = true;
+    }
+
+    boolean isExpired(Duration lifetime) {
+        return outdated || System.nanoTime() - openedNanos > lifetime.toNanos();
+    }
+
+    void markIdle() {
+        idleSinceNanos = System.nanoTime();
+    }
+
+    boolean idleLongerThan(Duration limit, long nowNanos) {
+        return nowNanos - idleSinceNanos > limit.toNanos();
+    }
+
+    // ---- the PostgreSQL session in the backend
+
+    ServerSession state() {
+        return state;
+    }
+
+    Map<String, String> reported() {
+        return reported;
+    }
+
+    /**
+     * Records which session uses this connection from now on.
+     *
+     * @return whether a different session used it last
+     */
+    boolean beginUse(long sessionNumber) {
+        ownSequences = lastUser == sessionNumber;
+        boolean afterAnother = lastUser != 0 && lastUser != sessionNumber;
+        lastUser = sessionNumber;
+        return afterAnother;
+    }
+
+    boolean ownSequences() {
+        return ownSequences;
+    }
+
+    void sequencesDiscarded() {
+        ownSequences = true;
+    }
+
     // ---- prepared statements
+
+    boolean hasUnnamed(ClientStatement statement) {
+        return unnamed == statement;
+    }
+
+    void rememberUnnamed(ClientStatement statement) {
+        unnamed = statement;
+    }
+
+    void forgetUnnamed() {
+        unnamed = null;
+    }
 
     boolean has(ServerStatement statement) {
         return prepared.get(statement) != null;
@@ -169,46 +230,50 @@ final class ServerConnection implements BackendConnection.Listener {
         prepared.remove(statement);
     }
 
-    /** @param but prepared behind what ended all the others */
+    /** @param but statements prepared later in the pipeline than the command that dropped all others */
     void forgetStatements(Set<ServerStatement> but) {
         prepared.keySet().retainAll(but);
         state.forgetPrepared();
     }
 
-    /** One to close, if there are more than that. */
+    /** The least recently used statement, if more than the limit are prepared. */
     Optional<ServerStatement> eldestBeyond(int limit) {
         return prepared.size() > limit
                 ? Optional.of(prepared.keySet().iterator().next())
                 : Optional.empty();
     }
 
-    // ---- what the Gateway itself asks
+    // ---- the Gateway's own requests
 
-    /** Runs SQL of the Gateway's own. Only while nothing of a client is under way. */
+    /** Runs the Gateway's own SQL. No request of a client may be in flight. */
     void run(String sql, Consumer<InternalQuery.Result> whenDone) {
-        // PostgreSQL drops the statement without a name.
+        // A simple query drops the unnamed statement.
         unnamed = null;
         query = new InternalQuery();
         done = whenDone;
-        ByteBuf out = pool.allocator().buffer(sql.length() + 16);
+        ByteBuf out = PooledByteBufAllocator.DEFAULT.buffer(sql.length() + 16);
         ClientMessages.query(out, sql);
         backend().write(out);
         backend().flush();
     }
 
-    void cancelBegins() {
+    /** Sends a cancel request to the backend. The result completes when the request was delivered or has failed. */
+    CompletionStage<Done> cancel() {
         cancels++;
-    }
-
-    void cancelEnds() {
-        cancels--;
+        return BackendCancel.send(pool.gateway(), lease(), key(), pool.loop()).thenApply(sent -> {
+            pool.loop().execute(() -> {
+                cancels--;
+                pool.cancelled(this);
+            });
+            return sent;
+        });
     }
 
     boolean cancelling() {
         return cancels > 0;
     }
 
-    /** @return whether clients are to know: not what the backend says of its session */
+    /** @return whether to pass the parameter on to the client; the backend's session report is never passed on */
     boolean parameter(String name, String value) {
         if (name.equals(BackendReport.PARAMETER)) {
             onReport(value);
@@ -217,14 +282,14 @@ final class ServerConnection implements BackendConnection.Listener {
         if (value.equals(reported.get(name))) {
             return !name.equals(STANDBY);
         }
-        reported = pool.values.with(reported, name, value);
+        reported = pool.sharedData().values().with(reported, name, value);
         return true;
     }
 
     private void onReport(String text) {
         Optional<BackendReport> before = state.report();
         BackendReport.parse(text).ifPresent(next -> {
-            state.reported(next, pool.values.only(next.settings()));
+            state.reported(next, pool.sharedData().values().only(next.settings()));
             if (before.isPresent() && before.get().defaults() != next.defaults()) {
                 pool.defaultsChanged(next.replaced());
             }
@@ -237,9 +302,9 @@ final class ServerConnection implements BackendConnection.Listener {
     public void loggedIn(ByteBuf forClient) {
         connected = true;
         Map<String, String> parameters = BackendLogin.parameters(forClient);
-        // It may have been a standby when we logged in, and is none when it is used.
+        // The server may have been a standby at the login, but it is the writer by the time it is used.
         parameters.replace(STANDBY, "off");
-        reported = pool.values.only(parameters);
+        reported = pool.sharedData().values().only(parameters);
         onReport(backend().firstReport());
         if (owner == null) {
             forClient.release();
@@ -314,7 +379,7 @@ final class ServerConnection implements BackendConnection.Listener {
         pool.onClosed(this);
     }
 
-    /** Frees what it holds; the backend is closed by the caller. */
+    /** Releases the buffers. The caller closes the backend. */
     void release() {
         takeLoginResponse().ifPresent(ByteBuf::release);
         InternalQuery current = query;

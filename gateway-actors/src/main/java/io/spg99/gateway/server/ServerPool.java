@@ -1,7 +1,5 @@
 package io.spg99.gateway.server;
 
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.console.PoolLook;
@@ -10,8 +8,6 @@ import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.LeaseHolder;
 import io.spg99.gateway.session.Settings;
-import io.spg99.gateway.session.SharedValues;
-import io.spg99.gateway.session.StatementCache;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,8 +61,8 @@ final class ServerPool implements LeaseHolder {
     private static final SqlError PAUSED_TOO_LONG =
             new SqlError("57P03", "the database is paused by an administrator", "Retry in some seconds.");
 
-    final GatewayContext gateway;
-    final EventLoop loop;
+    private final GatewayContext gateway;
+    private final EventLoop loop;
     private final DatabasePools all;
     private final String databaseId;
     private final Map<String, String> login;
@@ -117,14 +113,7 @@ final class ServerPool implements LeaseHolder {
     /** Who waits until nothing runs. */
     private final List<CompletableFuture<Boolean>> whenQuiet = new ArrayList<>();
 
-    /** Since it was made: transactions ended, bytes from and to clients, waits for a server connection. */
-    long transactions;
-
-    long received;
-    long sent;
-    long waitedNanos;
-    /** What of it the Gateway's sums have already. */
-    private Traffic summed = new Traffic("", 0, 0, 0, Duration.ZERO);
+    private final PoolTraffic traffic;
 
     private boolean closed;
     /** Sessions that count as activity, as told to the database. */
@@ -141,13 +130,7 @@ final class ServerPool implements LeaseHolder {
     private @Nullable Future<?> tick;
     private @Nullable Future<?> linger;
 
-    final SharedValues values = new SharedValues();
-    final StatementCache statements;
-    /**
-     * Somebody reads what was last taken from a sequence: that is forgotten before another session comes. Of no use where backends
-     * report: these forget by themselves.
-     */
-    boolean sequences;
+    private final SharedSessionData sharedData;
 
     ServerPool(
             GatewayContext gateway, DatabasePools all, EventLoop loop, String databaseId, Map<String, String> login) {
@@ -159,16 +142,31 @@ final class ServerPool implements LeaseHolder {
         this.login = login;
         limits = gateway.settings().pool();
         start = new SlowStart(loop, this::serve);
-        statements = new StatementCache(limits.statementBytes());
+        sharedData = new SharedSessionData(limits.statementBytes());
+        traffic = new PoolTraffic(databaseId, gateway.pools());
     }
 
-    ByteBufAllocator allocator() {
-        return PooledByteBufAllocator.DEFAULT;
+    GatewayContext gateway() {
+        return gateway;
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    PoolTraffic traffic() {
+        return traffic;
+    }
+
+    SharedSessionData sharedData() {
+        return sharedData;
     }
 
     /** What a client with such settings is shown, if that is known and the database is there for it. */
     Optional<Map<String, String>> startupParameters(Settings base) {
-        return lease == null || frozen() ? Optional.empty() : values.welcome(base);
+        return lease == null || frozen()
+                ? Optional.empty()
+                : sharedData.values().welcome(base);
     }
 
     // ---- beside other pools of the database
@@ -306,7 +304,7 @@ final class ServerPool implements LeaseHolder {
 
     private void close() {
         closed = true;
-        sumTraffic();
+        traffic.publish();
         gateway.pools().remove(databaseId, all, this);
         if (tick != null) {
             tick.cancel(false);
@@ -319,16 +317,6 @@ final class ServerPool implements LeaseHolder {
             drop(server);
         }
         gateway.registry().tell(new GatewayRegistry.Return(databaseId, this));
-    }
-
-    /** Tells the Gateway's sums what was done since the last time. */
-    void sumTraffic() {
-        Traffic now = new Traffic(databaseId, transactions, received, sent, Duration.ofNanos(waitedNanos));
-        Traffic more = now.minus(summed);
-        if (!more.isNothing()) {
-            summed = now;
-            gateway.pools().count(more);
-        }
     }
 
     private void startTick() {
@@ -364,7 +352,7 @@ final class ServerPool implements LeaseHolder {
                 candidates.remove();
                 return candidate;
             }
-            best = best == null && session.carried().suits(candidate.state) ? candidate : best;
+            best = best == null && session.carried().suits(candidate.state()) ? candidate : best;
         }
         if (best != null) {
             idle.remove(best);
@@ -373,8 +361,8 @@ final class ServerPool implements LeaseHolder {
     }
 
     private static boolean isLike(ServerConnection server, ClientSession session) {
-        return session.carried().suits(server.state)
-                && server.state.settings().equals(session.carried().settings());
+        return session.carried().suits(server.state())
+                && server.state().settings().equals(session.carried().settings());
     }
 
     /** The session is called when there is one for it. */
@@ -549,8 +537,7 @@ final class ServerPool implements LeaseHolder {
         }
         server.detach();
         Lease current = lease;
-        boolean old = server.outdated
-                || System.nanoTime() - server.bornNanos > limits.lifetime().toNanos();
+        boolean old = server.isExpired(limits.lifetime());
         if (closed || current == null || server.generation() != current.generation() || old) {
             drop(server);
             serve();
@@ -568,7 +555,7 @@ final class ServerPool implements LeaseHolder {
             serve();
             return;
         }
-        server.idleSinceNanos = System.nanoTime();
+        server.markIdle();
         idle.addLast(server);
         reportDraining();
         if (!waiting.isEmpty()) {
@@ -593,7 +580,7 @@ final class ServerPool implements LeaseHolder {
                 serve();
             } else {
                 server.forgetStatements(Set.of());
-                server.state.discarded();
+                server.state().discarded();
                 giveBack(server);
             }
         });
@@ -611,9 +598,9 @@ final class ServerPool implements LeaseHolder {
     }
 
     private void onDefaultsChanged(Map<String, String> replaced) {
-        values.forgetWelcomes();
+        sharedData.values().forgetWelcomes();
         sessions.forEach(session -> session.keepDefaults(replaced));
-        servers.forEach(server -> server.outdated = true);
+        servers.forEach(ServerConnection::markOutdated);
         List.copyOf(idle).forEach(this::drop);
     }
 
@@ -835,7 +822,7 @@ final class ServerPool implements LeaseHolder {
             unfreeze();
         }
         if (before == null || before.generation() != granted.generation()) {
-            values.forgetWelcomes();
+            sharedData.values().forgetWelcomes();
             start.begin();
             listenAgain();
             all.others(this, ServerPool::listenAgain);
@@ -915,10 +902,10 @@ final class ServerPool implements LeaseHolder {
                         freeze.isPresent(),
                         sessions.stream().map(ClientSession::look).toList(),
                         servers.stream().map(ServerConnection::look).toList(),
-                        transactions,
-                        received,
-                        sent,
-                        waitedNanos / 1000),
+                        traffic.total().transactions(),
+                        traffic.total().received(),
+                        traffic.total().sent(),
+                        traffic.total().waited().toNanos() / 1000),
                 loop);
     }
 
@@ -981,7 +968,7 @@ final class ServerPool implements LeaseHolder {
      */
     CompletionStage<Boolean> reconnect() {
         return onLoop(() -> {
-            servers.forEach(server -> server.outdated = true);
+            servers.forEach(ServerConnection::markOutdated);
             List.copyOf(idle).forEach(this::drop);
             serve();
         });
@@ -1119,7 +1106,7 @@ final class ServerPool implements LeaseHolder {
         }
         lookAtQueue();
         lookIfQuiet();
-        sumTraffic();
+        traffic.publish();
         Duration notice = gateway.settings().times().wakeNotice();
         Duration limit = lease == null
                 ? gateway.settings().times().wake()
@@ -1157,8 +1144,7 @@ final class ServerPool implements LeaseHolder {
             });
         }
         for (ServerConnection first = idle.peekFirst();
-                first != null
-                        && now - first.idleSinceNanos > limits.serverIdle().toNanos();
+                first != null && first.idleLongerThan(limits.serverIdle(), now);
                 first = idle.peekFirst()) {
             drop(first);
         }

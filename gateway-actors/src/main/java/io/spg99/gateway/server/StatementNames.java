@@ -20,7 +20,15 @@ final class StatementNames {
 
     /** An answer that something waits for. */
     static final class Awaited {
-        boolean finished;
+        private boolean finished;
+
+        boolean finished() {
+            return finished;
+        }
+
+        void finish() {
+            finished = true;
+        }
     }
 
     /** A name is given or taken away, which is not answered yet. */
@@ -47,7 +55,7 @@ final class StatementNames {
         }
 
         void finish() {
-            answer.finished = true;
+            answer.finish();
             changes.remove(name, this);
         }
 

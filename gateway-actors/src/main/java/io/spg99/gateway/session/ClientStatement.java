@@ -19,4 +19,14 @@ public final class ClientStatement {
         this.unnamed = unnamed;
         this.carried = carried;
     }
+
+    /** Records the description that the client was given. */
+    public void rememberDescription(long fingerprint) {
+        described = fingerprint;
+    }
+
+    /** Marks the statement as stale if a server connection describes it differently from what the client was given. */
+    public void checkDescription(long fingerprint) {
+        stale = described != fingerprint;
+    }
 }

@@ -150,7 +150,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         carried = new CarriedSession(base, pool.sharedData().values()::only, gateway.metrics()::pinned);
         counted = !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
         number = gateway.ids().incrementAndGet();
-        requests = new ClientRequests(pool, carried, dedicated, tracker, responses, answers);
+        requests = new ClientRequests(
+                pool.sharedData(),
+                gateway.settings().pool().preparedPerServer(),
+                carried,
+                dedicated,
+                tracker,
+                responses,
+                answers);
         key = Optional.of(gateway.cancelKeys().register(this));
     }
 
@@ -475,7 +482,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 .filter(refusal -> refusal.step().kind() == Step.Kind.ROLE)
                 .map(SessionRestore.Refusal::error)
                 .findFirst();
-        if (withoutRole.isPresent() && !requests.leavesRole(early)) {
+        if (withoutRole.isPresent() && !ClientRequests.leavesRole(early)) {
             // As somebody else the client might do more than it may. It lives on, and can choose another role.
             server = null;
             pool.cut(on);
@@ -612,13 +619,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return end != SkippedRequest.End.NOT_YET && in.isReadable();
         }
         ServerConnection current = server;
-        Optional<String> parsing = (requests.effects() & Effects.ANY_SETTING) == 0
-                ? Optional.of(carried.settings().parsing())
-                : Optional.empty();
-        return switch (requests.forward(in, current, parsing)) {
+        return switch (requests.forward(in, current)) {
             case DONE, BLOCKED -> false;
             case WANTS_SERVER -> borrow();
-            case WANTS_SEQUENCES_FORGOTTEN -> {
+            case WANTS_SEQUENCES_DISCARDED -> {
                 if (current != null) {
                     prepare(current, List.of(new Step(Step.Kind.OTHER, "", "DISCARD SEQUENCES")));
                 }
@@ -681,7 +685,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     public void statementsGone() {
         ServerConnection current = server;
         if (current != null && !dedicated) {
-            current.forgetStatements(requests.statementsGone());
+            current.forgetStatements(requests.statements().allDeallocated());
             carried.statementsGone();
         }
     }
@@ -695,7 +699,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         ByteBuf forward = answers.feed(bytes, client.alloc());
         if (phase == Phase.ABANDONED) {
             forward.release();
-            if (requests.quiet() && answers.atBoundary()) {
+            if (requests.allAnswered() && answers.atBoundary()) {
                 end();
             }
             return;
@@ -747,9 +751,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         int unknown = carried.held().isEmpty() ? Effects.CHANGED | Effects.LOAD | Effects.HIDDEN : ~0;
         return !dedicated
                 && !carried.lasts()
-                && (requests.effects() & unknown) == 0
-                && !requests.readsSequences()
-                && !requests.holdsStatements()
+                && !requests.effects().any(unknown)
+                && !requests.effects().readsSequences()
+                && !requests.statements().pinsSession()
                 && (carried.held().isEmpty() || movable(LeaseEvent.Reason.WRITER_LOST));
     }
 
@@ -760,7 +764,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
         server = null;
         pool.cut(ended);
-        requests.transactionEnded();
+        requests.effects().transactionEnded();
         if (carried.held().isEmpty()) {
             phase = Phase.IDLE;
             proceed();
@@ -774,14 +778,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private boolean transactionOver() {
-        return answers.status() == Protocol.STATUS_IDLE && requests.quiet() && answers.atBoundary();
+        return answers.status() == Protocol.STATUS_IDLE && requests.allAnswered() && answers.atBoundary();
     }
 
     boolean idleInTransaction() {
         return phase == Phase.ACTIVE
                 && early == null
                 && answers.status() != Protocol.STATUS_IDLE
-                && requests.quiet()
+                && requests.allAnswered()
                 && answers.atBoundary();
     }
 
@@ -802,14 +806,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         pool.traffic().transactionEnded();
-        int effects = requests.effects();
-        if ((effects & Effects.LOAD) != 0) {
+        TransactionEffects effects = requests.effects();
+        if (effects.any(Effects.LOAD)) {
             carried.keep(PinReason.LOAD);
         }
-        if ((effects & Effects.HIDDEN) != 0) {
+        if (effects.any(Effects.HIDDEN)) {
             carried.keep(PinReason.HIDDEN);
         }
-        if (requests.readsSequences()) {
+        if (requests.effects().readsSequences()) {
             carried.keep(PinReason.SEQUENCE);
         }
         if (carried.transactionEnded(current.state()) == CarriedSession.Next.ASK) {
@@ -819,7 +823,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                     : SessionReport.all(pool.sharedData().values().customNames());
             current.run(question, result -> onAnswer(current, result));
         } else {
-            requests.transactionEnded();
+            requests.effects().transactionEnded();
             settle();
         }
     }
@@ -831,10 +835,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         phase = Phase.ACTIVE;
         carried.answered(
                 from.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
-        if (requests.namesLost()) {
+        if (requests.effects().namesLost()) {
             carried.keep(PinReason.HIDDEN);
         }
-        requests.transactionEnded();
+        requests.effects().transactionEnded();
         settle();
         proceed();
     }
@@ -845,7 +849,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         if (current == null) {
             return;
         }
-        if (requests.holdsStatements()) {
+        if (requests.statements().pinsSession()) {
             carried.hold(PinReason.STATEMENT, true);
         } else if (!carried.hasPrepared()) {
             carried.hold(PinReason.STATEMENT, false);
@@ -954,8 +958,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     /** What the transaction left behind is not known, unless it was only asked for because its text was new. */
     private void onLostWhileAsking(LeaseEvent.Reason reason) {
         boolean unchanged =
-                (requests.effects() & Effects.CHANGED) == 0 && carried.held().isEmpty();
-        requests.transactionEnded();
+                !requests.effects().any(Effects.CHANGED) && carried.held().isEmpty();
+        requests.effects().transactionEnded();
         if (unchanged && reason != LeaseEvent.Reason.DELETED) {
             phase = Phase.IDLE;
             proceed();
@@ -968,7 +972,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private boolean movable(LeaseEvent.Reason reason) {
         return reason == LeaseEvent.Reason.WRITER_LOST
                 && onlyListens()
-                && requests.quiet()
+                && requests.allAnswered()
                 && answers.status() == Protocol.STATUS_IDLE
                 && !answers.midMessage();
     }
@@ -1066,9 +1070,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             early.release();
             early = null;
         }
-        boolean clean = answers.status() == Protocol.STATUS_IDLE && requests.quiet() && answers.atBoundary();
+        boolean clean = answers.status() == Protocol.STATUS_IDLE && requests.allAnswered() && answers.atBoundary();
         answers.release();
-        requests.end();
+        requests.statements().release();
         ServerConnection current = server;
         server = null;
         if (current != null) {

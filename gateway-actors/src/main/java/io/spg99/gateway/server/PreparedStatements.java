@@ -1,0 +1,402 @@
+package io.spg99.gateway.server;
+
+import io.netty.buffer.ByteBuf;
+import io.spg99.gateway.session.ClientStatement;
+import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.StatementCache;
+import io.spg99.gateway.wire.ClientMessages;
+import io.spg99.gateway.wire.Effects;
+import io.spg99.gateway.wire.ResponseQueue;
+import io.spg99.gateway.wire.Statement;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client's prepared statements of the extended protocol. This class translates the client's names into those that
+ * server connections know, and prepares a statement again on a connection that lacks it. The methods work on the
+ * message at the session's {@link RequestCursor}.
+ */
+final class PreparedStatements {
+
+    /** The text of the unnamed statement is kept up to this size, in case another server connection needs it. */
+    private static final int MAX_UNNAMED_BYTES = 65_536;
+
+    /** A name that no statement on a server connection ever has. */
+    private static final byte[] NO_STATEMENT = (ServerStatement.PREFIX + "none").getBytes(StandardCharsets.US_ASCII);
+
+    private static final byte[] UNNAMED = new byte[0];
+
+    /** What follows the name in a Parse of an empty text: the terminating zero, and a count of no types. */
+    private static final byte[] EMPTY_TEXT = new byte[3];
+
+    /** SQL that drops one prepared statement. Drivers that do not send Close use it. */
+    private static final Pattern DEALLOCATE = Pattern.compile(
+            "\\s*DEALLOCATE\\s+(?:PREPARE\\s+)?(?:\"((?:[^\"]|\"\")+)\"|([a-z_][a-z0-9_$]*))\\s*;?\\s*",
+            Pattern.CASE_INSENSITIVE);
+
+    private final RequestCursor message;
+    private final ResponseQueue responses;
+    private final StatementCache cache;
+    private final int maxPerServer;
+    private final StatementNames names;
+
+    private @Nullable ClientStatement unnamed;
+    /** The statement that was bound last. Drivers describe its portal next, and cache the answer. */
+    private @Nullable ClientStatement bound;
+    /** The answer that must arrive before the next message can be forwarded. */
+    private StatementNames.@Nullable Awaited blockedOn;
+
+    /** @param maxPerServer how many statements stay prepared on one server connection */
+    PreparedStatements(RequestCursor message, ResponseQueue responses, StatementCache cache, int maxPerServer) {
+        this.message = message;
+        this.responses = responses;
+        this.cache = cache;
+        this.maxPerServer = maxPerServer;
+        names = new StatementNames(cache);
+    }
+
+    /** Whether forwarding waits for an answer of the backend. */
+    boolean blocked() {
+        StatementNames.Awaited awaited = blockedOn;
+        return awaited != null && !awaited.finished();
+    }
+
+    /** Whether a statement exists that cannot be prepared on another server connection. */
+    boolean pinsSession() {
+        ClientStatement last = unnamed;
+        return names.hold() || (last != null && !last.carried);
+    }
+
+    /** The empty name finds the unnamed statement. */
+    @Nullable
+    ClientStatement find(String name) {
+        return name.isEmpty() ? unnamed : names.get(name);
+    }
+
+    /** The empty name finds nothing. */
+    @Nullable
+    ClientStatement findNamed(String name) {
+        return name.isEmpty() ? null : names.get(name);
+    }
+
+    /**
+     * Blocks forwarding if the meaning of the name depends on an answer that has not arrived.
+     *
+     * @return whether forwarding is blocked
+     */
+    boolean blockIfUncertain(String name) {
+        Optional<StatementNames.Awaited> answer = names.uncertain(name);
+        answer.ifPresent(awaited -> blockedOn = awaited);
+        return answer.isPresent();
+    }
+
+    /** A Sync or a function call is forwarded. */
+    void batchEnds() {
+        names.batchEnds();
+    }
+
+    /** A simple query is forwarded. It ends the batch, and PostgreSQL drops the unnamed statement for it. */
+    void simpleQuery() {
+        names.batchEnds();
+        forgetUnnamed();
+    }
+
+    /**
+     * DISCARD ALL or DEALLOCATE ALL has run.
+     *
+     * @return the statements that were prepared later in the same pipeline
+     */
+    Set<ServerStatement> allDeallocated() {
+        return names.clear();
+    }
+
+    /** The session has ended. */
+    void release() {
+        names.end();
+    }
+
+    private void forgetUnnamed() {
+        unnamed = null;
+        message.server().forgetUnnamed();
+    }
+
+    private static byte[] serverName(ClientStatement statement) {
+        return statement.unnamed ? UNNAMED : statement.server.name();
+    }
+
+    // ---- Parse
+
+    /**
+     * Forwards a Parse whose name is taken, so that PostgreSQL reports the duplicate.
+     *
+     * @return false if an answer must arrive first
+     */
+    boolean parseDuplicate(ClientStatement existing, int nameEnd) {
+        if (!ensurePrepared(existing)) {
+            return false;
+        }
+        responses.add(ResponseQueue.Kind.PARSE);
+        message.rename(message.body(), nameEnd, serverName(existing));
+        return true;
+    }
+
+    /** Forwards the start of a Parse that is too large to keep. Its statement cannot move to another connection. */
+    void parseLarge(String name, int nameEnd) {
+        ServerStatement large = cache.own(UNNAMED, Effects.OPAQUE, Statement.COMMIT);
+        forwardParse(name, nameEnd, new ClientStatement(large, name.isEmpty(), false));
+    }
+
+    /** @param parsing the settings that the meaning of the text depends on; empty if they are not known now */
+    void parse(String name, int nameEnd, int effects, Statement verdict, Optional<String> parsing) {
+        byte[] body = message.copyFrom(message.after(nameEnd));
+        if (name.isEmpty()) {
+            boolean carried = body.length <= MAX_UNNAMED_BYTES;
+            ServerStatement own = cache.own(carried ? body : UNNAMED, effects, verdict);
+            forwardParse(name, nameEnd, new ClientStatement(own, true, carried));
+            return;
+        }
+        ClientStatement statement = parsing.flatMap(key -> cache.acquire(body, key, effects, verdict))
+                .map(shared -> new ClientStatement(shared, false, true))
+                .orElseGet(() -> new ClientStatement(cache.own(body, effects, verdict), false, parsing.isEmpty()));
+        forwardParse(name, nameEnd, statement);
+    }
+
+    /** A text that the connection already has is prepared again, so that it is resolved against the current schema. */
+    private void forwardParse(String name, int nameEnd, ClientStatement statement) {
+        ServerConnection server = message.server();
+        if (statement.unnamed) {
+            unnamed = statement;
+            server.rememberUnnamed(statement);
+            responses.add(new UnnamedParse(statement, server, null));
+            return;
+        }
+        // Close it even if it is not known to be there. A client's SQL may have left it, and PostgreSQL would refuse
+        // a duplicate.
+        closeOnServer(statement.server);
+        closeLeastRecentlyUsed();
+        responses.add(names.give(name, statement, server));
+        message.rename(message.body(), nameEnd, statement.server.name());
+    }
+
+    private void closeOnServer(ServerStatement statement) {
+        ServerConnection server = message.server();
+        ByteBuf close = message.allocate(64);
+        ClientMessages.close(close, statement.name());
+        message.insert(close);
+        responses.add(new StatementReplies.OwnClose(server.has(statement) ? statement : null, server));
+        server.forget(statement);
+    }
+
+    private void closeLeastRecentlyUsed() {
+        message.server().eldestBeyond(maxPerServer).ifPresent(this::closeOnServer);
+    }
+
+    /**
+     * Prepares the statement on the server connection if it is missing there.
+     *
+     * @return false if an answer must arrive first
+     */
+    boolean ensurePrepared(ClientStatement statement) {
+        ServerConnection server = message.server();
+        boolean present = statement.unnamed ? server.hasUnnamed(statement) : server.has(statement.server);
+        if (present || statement.stale || !statement.carried) {
+            return true;
+        }
+        ByteBuf own = message.allocate(statement.server.body().length + 128);
+        if (statement.unnamed) {
+            server.rememberUnnamed(statement);
+        } else {
+            closeLeastRecentlyUsed();
+            // The statement should not be there. If it is, this Close avoids an error.
+            ClientMessages.close(own, statement.server.name());
+            server.remember(statement.server);
+            responses.add(new StatementReplies.OwnClose(null, server));
+        }
+        ClientMessages.parse(own, serverName(statement), statement.server.body());
+        responses.add(new StatementReplies.OwnParse(statement, server));
+        if (statement.described == 0) {
+            message.insert(own);
+            return true;
+        }
+        ClientMessages.describe(own, serverName(statement));
+        ClientMessages.flush(own);
+        StatementNames.Awaited description = new StatementNames.Awaited();
+        responses.add(new StatementReplies.OwnDescribe(statement, description));
+        message.insert(own);
+        blockedOn = description;
+        return false;
+    }
+
+    // ---- Bind, Describe, Close
+
+    /** Forwards a Bind, after {@link #ensurePrepared}. */
+    void bind(ClientStatement statement, int nameStart, int nameEnd) {
+        bound = statement;
+        if (statement.stale) {
+            responses.add(new StatementReplies.StaleBind());
+            message.rename(nameStart, nameEnd, NO_STATEMENT);
+        } else {
+            responses.add(ResponseQueue.Kind.BIND);
+            if (!statement.unnamed) {
+                message.rename(nameStart, nameEnd, statement.server.name());
+            }
+        }
+    }
+
+    /** @return false if an answer must arrive first */
+    boolean describe() {
+        if (!message.namesStatement()) {
+            describePortal();
+            return true;
+        }
+        int nameStart = message.body() + 1;
+        int nameEnd = message.stringEnd(nameStart);
+        String name = message.string(nameStart, nameEnd);
+        if (blockIfUncertain(name)) {
+            return false;
+        }
+        ClientStatement statement = find(name);
+        if (statement == null) {
+            responses.add(ResponseQueue.Kind.DESCRIBE_STATEMENT);
+            return true;
+        }
+        if (!ensurePrepared(statement)) {
+            return false;
+        }
+        responses.add(new StatementReplies.ClientDescribe(ResponseQueue.Kind.DESCRIBE_STATEMENT, statement));
+        if (!statement.unnamed) {
+            message.rename(nameStart, nameEnd, statement.server.name());
+        }
+        return true;
+    }
+
+    private void describePortal() {
+        ClientStatement ofPortal = bound;
+        if (ofPortal != null && ofPortal.described == 0) {
+            responses.add(new StatementReplies.ClientDescribe(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal));
+        } else {
+            responses.add(ResponseQueue.Kind.DESCRIBE_PORTAL);
+        }
+    }
+
+    /** @return false if an answer must arrive first */
+    boolean close() {
+        boolean ofStatement = message.namesStatement();
+        int nameStart = message.body() + 1;
+        String name = ofStatement ? message.string(nameStart, message.stringEnd(nameStart)) : "";
+        if (blockIfUncertain(name)) {
+            return false;
+        }
+        ClientStatement statement = findNamed(name);
+        if (statement != null) {
+            // Other sessions may use the statement on the server, so only the client's name is dropped.
+            responses.add(names.take(name, statement).by(ResponseQueue.Kind.CLOSE));
+            message.rename(nameStart, message.stringEnd(nameStart), NO_STATEMENT);
+            return true;
+        }
+        responses.add(ResponseQueue.Kind.CLOSE);
+        if (ofStatement && name.isEmpty()) {
+            forgetUnnamed();
+        }
+        return true;
+    }
+
+    // ---- DEALLOCATE of a statement that was prepared with Parse
+
+    /** The name that this SQL deallocates; empty if the SQL does something else. */
+    String deallocatedName(int textStart) {
+        Matcher matcher = DEALLOCATE.matcher(message.string(textStart, message.stringEnd(textStart)));
+        if (!matcher.matches()) {
+            return "";
+        }
+        String quoted = matcher.group(1);
+        return quoted != null ? quoted.replace("\"\"", "\"") : matcher.group(2).toLowerCase(Locale.ROOT);
+    }
+
+    /** Replaces a simple query by one that deallocates the server's name of the statement. */
+    void deallocateByQuery(String name, ClientStatement statement) {
+        preparePlaceholder(statement);
+        ByteBuf query = message.allocate(64);
+        ClientMessages.query(query, deallocateSql(statement));
+        message.replace(query);
+        message.server().forget(statement.server);
+        responses.add(names.take(name, statement).by(ResponseQueue.Kind.QUERY));
+        simpleQuery();
+    }
+
+    /** Replaces a Parse of the unnamed statement by one that deallocates the server's name of the statement. */
+    void deallocateByParse(String name, ClientStatement dropped, int textStart) {
+        preparePlaceholder(dropped);
+        byte[] types = message.copyFrom(message.stringEnd(textStart));
+        byte[] sql = deallocateSql(dropped).getBytes(StandardCharsets.US_ASCII);
+        byte[] body = Arrays.copyOf(sql, sql.length + types.length);
+        System.arraycopy(types, 0, body, sql.length, types.length);
+        ByteBuf parse = message.allocate(body.length + 16);
+        ClientMessages.parse(parse, UNNAMED, body);
+        message.replace(parse);
+        ClientStatement statement = new ClientStatement(cache.own(body, 0, Statement.OTHER), true, true);
+        ServerConnection server = message.server();
+        unnamed = statement;
+        server.rememberUnnamed(statement);
+        server.forget(dropped.server);
+        responses.add(new UnnamedParse(statement, server, names.take(name, dropped)));
+    }
+
+    private static String deallocateSql(ClientStatement statement) {
+        return "DEALLOCATE \"" + new String(statement.server.name(), StandardCharsets.US_ASCII) + '"';
+    }
+
+    /** DEALLOCATE needs a statement to drop. An empty text can be prepared in any transaction, even a failed one. */
+    private void preparePlaceholder(ClientStatement statement) {
+        ServerConnection server = message.server();
+        if (!server.has(statement.server)) {
+            ByteBuf own = message.allocate(64);
+            ClientMessages.close(own, statement.server.name());
+            ClientMessages.parse(own, statement.server.name(), EMPTY_TEXT);
+            responses.add(new StatementReplies.OwnClose(null, server));
+            responses.add(new ResponseQueue.Expected(ResponseQueue.Kind.PARSE, true));
+            message.insert(own);
+        }
+    }
+
+    /** The answer to a client's Parse of the unnamed statement. */
+    private final class UnnamedParse extends ResponseQueue.Expected {
+        private final ClientStatement statement;
+        private final ServerConnection server;
+        private final StatementNames.@Nullable Taking deallocation;
+
+        /** @param deallocation the name that the statement drops, if it is a DEALLOCATE */
+        UnnamedParse(ClientStatement statement, ServerConnection server, StatementNames.@Nullable Taking deallocation) {
+            super(ResponseQueue.Kind.PARSE, false);
+            this.statement = statement;
+            this.server = server;
+            this.deallocation = deallocation;
+        }
+
+        @Override
+        protected void answered() {
+            if (deallocation != null) {
+                deallocation.succeed();
+            }
+        }
+
+        @Override
+        protected void undone() {
+            if (deallocation != null) {
+                deallocation.fail();
+            }
+            if (unnamed == statement) {
+                unnamed = null;
+            }
+            if (server.hasUnnamed(statement)) {
+                server.forgetUnnamed();
+            }
+        }
+    }
+}

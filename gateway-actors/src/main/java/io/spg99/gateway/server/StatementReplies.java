@@ -1,0 +1,120 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.session.ClientStatement;
+import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.wire.ResponseQueue;
+import io.spg99.gateway.wire.SqlError;
+import org.jspecify.annotations.Nullable;
+
+/** Expected answers that keep the record of prepared statements in step with what the backend really did. */
+final class StatementReplies {
+
+    private static final SqlError STALE =
+            new SqlError("0A000", "cached plan must not change result type", "", "RevalidateCachedQuery");
+
+    private StatementReplies() {}
+
+    /** The answer to a client's Describe. Drivers cache it, so the Gateway remembers what the client was told. */
+    static final class ClientDescribe extends ResponseQueue.Expected {
+        private final ClientStatement statement;
+
+        ClientDescribe(ResponseQueue.Kind kind, ClientStatement statement) {
+            super(kind, false);
+            this.statement = statement;
+        }
+
+        @Override
+        protected boolean looksAtDescription() {
+            return true;
+        }
+
+        @Override
+        protected void described(long fingerprint) {
+            statement.rememberDescription(fingerprint);
+        }
+    }
+
+    /** The answer to a Close of the Gateway. If the backend skips it, the statement is still prepared. */
+    static final class OwnClose extends ResponseQueue.Expected {
+        private final @Nullable ServerStatement statement;
+        private final ServerConnection server;
+
+        OwnClose(@Nullable ServerStatement statement, ServerConnection server) {
+            super(ResponseQueue.Kind.CLOSE, true);
+            this.statement = statement;
+            this.server = server;
+        }
+
+        @Override
+        protected void undone() {
+            if (statement != null) {
+                server.remember(statement);
+            }
+        }
+    }
+
+    /** The answer to a Parse of the Gateway. If it fails or is skipped, the statement is not prepared. */
+    static final class OwnParse extends ResponseQueue.Expected {
+        private final ClientStatement statement;
+        private final ServerConnection server;
+
+        OwnParse(ClientStatement statement, ServerConnection server) {
+            super(ResponseQueue.Kind.PARSE, true);
+            this.statement = statement;
+            this.server = server;
+        }
+
+        @Override
+        protected void undone() {
+            if (statement.unnamed) {
+                server.forgetUnnamed();
+            } else {
+                server.forget(statement.server);
+            }
+        }
+    }
+
+    /** The answer to a Describe of the Gateway, which shows whether the client's description is still right. */
+    static final class OwnDescribe extends ResponseQueue.Expected {
+        private final ClientStatement statement;
+        private final StatementNames.Awaited answer;
+
+        OwnDescribe(ClientStatement statement, StatementNames.Awaited answer) {
+            super(ResponseQueue.Kind.DESCRIBE_STATEMENT, true);
+            this.answer = answer;
+            this.statement = statement;
+        }
+
+        @Override
+        protected boolean looksAtDescription() {
+            return true;
+        }
+
+        @Override
+        protected void described(long fingerprint) {
+            statement.checkDescription(fingerprint);
+        }
+
+        @Override
+        protected void answered() {
+            answer.finish();
+        }
+
+        @Override
+        protected void undone() {
+            answer.finish();
+        }
+    }
+
+    /** PostgreSQL refuses a statement whose description has changed. This gives the same error on any connection. */
+    static final class StaleBind extends ResponseQueue.Expected {
+        StaleBind() {
+            super(ResponseQueue.Kind.BIND, false);
+        }
+
+        @Override
+        protected SqlError replacement() {
+            return STALE;
+        }
+    }
+}

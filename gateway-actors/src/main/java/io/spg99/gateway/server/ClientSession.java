@@ -7,6 +7,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
 import io.spg99.gateway.session.SessionReport;
@@ -41,18 +42,7 @@ import org.slf4j.LoggerFactory;
  * A logged-in client. It has a server connection from the first message of a transaction to its end, and longer if its
  * session holds something that cannot be carried to another one; what can be carried is put up again on the next.
  *
- * <pre>
- * JOINING   -- on the pool's event loop --> WAITING, or IDLE at once if what to show the client is known
- * IDLE      -- a message ----------------> ACTIVE, or WAITING if no server connection is free
- * WAITING   -- lent ---------------------> PREPARING (the session is put up there), or ACTIVE
- * PREPARING -- answered -----------------> ACTIVE; the first time the client is let in
- * ACTIVE    -- transaction ended --------> IDLE, or ASKING if it may have left something behind
- * ASKING    -- answered -----------------> IDLE, or ACTIVE: pinned until the reason is gone
- * ACTIVE    -- client gone, query runs --> ABANDONED (the query may end, then is cancelled)
- * WAITING   -- wait limit, refused ------> CLOSED with an error
- * any with a server connection -- that is lost -> CLOSED with an error that tells of a commit in flight
- * any       -- client gone --------------> CLOSED
- * </pre>
+ * {@link SessionState} has the table of its phases.
  *
  * A writer that is lost ends only sessions that have a server connection, and not even those that merely listen.
  */
@@ -79,17 +69,6 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             "transaction resolution unknown: the connection was lost while a commit may have been in progress",
             "The transaction may or may not have been committed. Reconnect and check before retrying.");
 
-    private enum Phase {
-        JOINING,
-        IDLE,
-        WAITING,
-        PREPARING,
-        ACTIVE,
-        ASKING,
-        ABANDONED,
-        CLOSED
-    }
-
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Channel client;
@@ -104,12 +83,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private final BackendStream answers = new BackendStream(tracker, responses, this);
     private final ClientRequests requests;
 
-    private Phase phase = Phase.JOINING;
+    private final SessionState state = new SessionState();
     private Optional<CancelKeys.Key> key;
     /** What the client has sent and was not passed on. */
     private @Nullable ByteBuf early;
 
-    private @Nullable ServerConnection server;
     private boolean loginCompleted;
     private boolean told;
     private long waitingSinceNanos = System.nanoTime();
@@ -196,8 +174,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** Something of it is under way in its server connection. */
     boolean running() {
-        return switch (phase) {
-            case PREPARING, ASKING, ABANDONED -> true;
+        return switch (state.phase()) {
+            case RESTORING, INSPECTING, ABANDONED -> true;
             case ACTIVE -> hearing || !transactionOver();
             case JOINING, IDLE, WAITING, CLOSED -> false;
         };
@@ -209,12 +187,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** It listened to a writer that was stopped. */
     boolean listensNowhere() {
-        return phase == Phase.IDLE && carried.listens();
+        return state.is(Phase.IDLE) && carried.listens();
     }
 
     /** It would hear nothing of what is notified now. */
     boolean listenPending() {
-        return server == null && carried.listens();
+        return state.server() == null && carried.listens();
     }
 
     /** There is a writer again. */
@@ -235,9 +213,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** The database does not serve it. */
     void refused(SqlError error) {
-        if (phase == Phase.WAITING && restsListening()) {
+        if (state.is(Phase.WAITING) && restsListening()) {
             pool.withdraw(this);
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
         } else {
             fail(error);
         }
@@ -249,7 +227,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** All notifications that are committed arrive before the answer. */
     void hear(int freeze) {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         if (current == null || hearing) {
             return;
         }
@@ -266,8 +244,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     boolean rests() {
         return !dedicated
                 && !running()
-                && phase != Phase.WAITING
-                && phase != Phase.JOINING
+                && !state.is(Phase.WAITING)
+                && !state.is(Phase.JOINING)
                 && (carried.held().isEmpty() || onlyListens());
     }
 
@@ -291,11 +269,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** For the admin console. */
     PoolLook.Client look() {
-        ServerConnection current = server;
-        PoolLook.State state = switch (phase) {
+        ServerConnection current = state.server();
+        PoolLook.State shown = switch (state.phase()) {
             case JOINING -> PoolLook.State.LOGIN;
             case WAITING -> PoolLook.State.WAITING;
-            case PREPARING, ASKING, ABANDONED -> PoolLook.State.ACTIVE;
+            case RESTORING, INSPECTING, ABANDONED -> PoolLook.State.ACTIVE;
             case ACTIVE -> transactionOver() ? PoolLook.State.IDLE : PoolLook.State.ACTIVE;
             case IDLE, CLOSED -> PoolLook.State.IDLE;
         };
@@ -305,11 +283,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         SslHandler tls = client.pipeline().get(SslHandler.class);
         return new PoolLook.Client(
                 connection.id,
-                state,
+                shown,
                 from.getHostString(),
                 from.getPort(),
                 connection.began,
-                state == PoolLook.State.WAITING ? waitedNanos() / 1000 : 0,
+                shown == PoolLook.State.WAITING ? waitedNanos() / 1000 : 0,
                 current != null && current.connected() ? current.key().processId() : 0,
                 tls == null ? "" : tls.engine().getSession().getProtocol(),
                 parameters.getOrDefault("application_name", ""),
@@ -343,7 +321,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void joined() {
-        if (phase != Phase.JOINING) {
+        if (!state.is(Phase.JOINING)) {
             return;
         }
         if (!client.isActive()) {
@@ -355,7 +333,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         client.config().setAutoRead(true);
         Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
         if (known.isPresent()) {
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
             completeLogin(known.get());
             proceed();
         } else {
@@ -377,10 +355,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     private void waitForServer() {
         // A new one has waited since its login, also for its pool's thread.
-        if (phase != Phase.JOINING) {
+        if (!state.is(Phase.JOINING)) {
             waitingSinceNanos = System.nanoTime();
         }
-        phase = Phase.WAITING;
+        state.become(Phase.WAITING);
         told = false;
         pool.enqueue(this);
     }
@@ -395,23 +373,23 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** The pool lends a server connection. */
     void lent(ServerConnection lent) {
-        if (phase != Phase.WAITING) {
+        if (!state.is(Phase.WAITING)) {
             pool.giveBack(lent);
             return;
         }
         pool.traffic().waitedForServer(waitedNanos());
         take(lent);
-        if (phase != Phase.PREPARING) {
+        if (!state.is(Phase.RESTORING)) {
             proceed();
         }
     }
 
     private void take(ServerConnection lent) {
-        server = lent;
+        state.attach(lent);
         heard = 0; // freezes are counted anew when the database's actor is
         lent.attach(this);
         if (dedicated) {
-            phase = Phase.ACTIVE;
+            state.become(Phase.ACTIVE);
             loginCompleted = true;
             gateway.metrics().checkoutWait.record(Duration.ofNanos(waitedNanos()));
             lent.takeLoginResponse().ifPresent(client::writeAndFlush);
@@ -441,7 +419,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void prepare(ServerConnection on, List<Step> steps) {
-        phase = Phase.PREPARING;
+        state.become(Phase.RESTORING);
         if (!relistening && carried.listens()) {
             relistening = true;
             pool.beginsToListen();
@@ -450,12 +428,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void prepareAgain(ServerConnection on, Step statement) {
-        phase = Phase.PREPARING;
+        state.become(Phase.RESTORING);
         SessionRestore.run(on, carried, List.of(statement), refusals -> {
-            if (server != on || phase != Phase.PREPARING) {
+            if (state.server() != on || !state.is(Phase.RESTORING)) {
                 return;
             }
-            phase = Phase.ACTIVE;
+            state.become(Phase.ACTIVE);
             if (refusals.isEmpty()) {
                 carried.preparedAgain(statement);
                 proceed();
@@ -467,13 +445,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onPrepared(ServerConnection on, List<SessionRestore.Refusal> refusals) {
-        if (server != on || phase != Phase.PREPARING) {
+        if (state.server() != on || !state.is(Phase.RESTORING)) {
             return;
         }
         onListening();
         if (!loginCompleted && !refusals.isEmpty()) {
             LOG.info("session {}: what its startup packet sets is refused", connection.id);
-            server = null;
+            state.detach();
             pool.cut(on);
             fail(refusals.getFirst().error());
             return;
@@ -484,9 +462,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 .findFirst();
         if (withoutRole.isPresent() && !ClientRequests.leavesRole(early)) {
             // As somebody else the client might do more than it may. It lives on, and can choose another role.
-            server = null;
+            state.detach();
             pool.cut(on);
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
             refuseQueued(withoutRole.get());
             return;
         }
@@ -497,7 +475,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
         ready(on);
         proceed();
-        if (phase == Phase.ACTIVE && early == null && transactionOver()) {
+        if (state.is(Phase.ACTIVE) && early == null && transactionOver()) {
             // What it was wanted for has been cancelled.
             settle();
         }
@@ -511,7 +489,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void ready(ServerConnection on) {
-        phase = Phase.ACTIVE;
+        state.become(Phase.ACTIVE);
         if (!loginCompleted) {
             pool.sharedData().values().learnWelcome(carried.base(), on.reported());
             completeLogin(on.reported());
@@ -535,7 +513,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        if (phase == Phase.CLOSED || connection.closing()) {
+        if (state.is(Phase.CLOSED) || connection.closing()) {
             bytes.release();
             return;
         }
@@ -563,17 +541,17 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         reading = false;
-        ServerConnection current = server;
-        if (current != null && phase == Phase.ACTIVE) {
+        ServerConnection current = state.server();
+        if (current != null && state.is(Phase.ACTIVE)) {
             current.backend().flush();
         }
     }
 
     /** Passes on what the client has sent, if now is the time. */
     private void proceed() {
-        while ((phase == Phase.IDLE || phase == Phase.ACTIVE || skipped.active()) && early != null) {
+        while ((state.is(Phase.IDLE) || state.is(Phase.ACTIVE) || skipped.active()) && early != null) {
             // A session that listens begins nothing either; one that is in the way may end what pins it.
-            boolean frozen = phase == Phase.ACTIVE && pool.frozen() && !running() && !blocksSwitchover();
+            boolean frozen = state.is(Phase.ACTIVE) && pool.frozen() && !running() && !blocksSwitchover();
             if (!skipped.active() && (requests.blocked() || frozen || hearing)) {
                 break;
             }
@@ -585,7 +563,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         if (rest != null && !rest.isReadable()) {
             rest.release();
             early = null;
-        } else if (rest != null && phase == Phase.JOINING) {
+        } else if (rest != null && state.is(Phase.JOINING)) {
             return;
         }
         boolean full = early != null && early.readableBytes() > MAX_EARLY_BYTES;
@@ -594,18 +572,18 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         } else if (!client.config().isAutoRead() && (!waits() || skipped.active()) && serverWritable()) {
             client.config().setAutoRead(true);
         }
-        ServerConnection current = server;
-        if (!reading && current != null && phase == Phase.ACTIVE) {
+        ServerConnection current = state.server();
+        if (!reading && current != null && state.is(Phase.ACTIVE)) {
             current.backend().flush();
         }
     }
 
     private boolean waits() {
-        return phase == Phase.WAITING || phase == Phase.PREPARING || phase == Phase.ASKING || requests.blocked();
+        return state.is(Phase.WAITING) || state.is(Phase.RESTORING) || state.is(Phase.INSPECTING) || requests.blocked();
     }
 
     private boolean serverWritable() {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         return current == null || current.backend().isWritable();
     }
 
@@ -618,7 +596,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             }
             return end != SkippedRequest.End.NOT_YET && in.isReadable();
         }
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         return switch (requests.forward(in, current)) {
             case DONE, BLOCKED -> false;
             case WANTS_SERVER -> borrow();
@@ -652,19 +630,19 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         } else {
             take(free);
         }
-        return phase == Phase.ACTIVE;
+        return state.is(Phase.ACTIVE);
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        ServerConnection current = server;
-        if (current != null && (phase == Phase.ACTIVE)) {
+        ServerConnection current = state.server();
+        if (current != null && (state.is(Phase.ACTIVE))) {
             current.backend().setReading(client.isWritable());
         }
     }
 
     void backendWritable(boolean writable) {
-        if (phase == Phase.ACTIVE) {
+        if (state.is(Phase.ACTIVE)) {
             client.config().setAutoRead(writable);
         }
     }
@@ -673,7 +651,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     @Override
     public boolean parameter(String name, String value) {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         boolean forClient = current == null || current.parameter(name, value);
         if (current != null && !dedicated) {
             reported = current.reported();
@@ -683,7 +661,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     @Override
     public void statementsGone() {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         if (current != null && !dedicated) {
             current.forgetStatements(requests.statements().allDeallocated());
             carried.statementsGone();
@@ -697,7 +675,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     /** Frees the buffer. */
     void received(ByteBuf bytes) {
         ByteBuf forward = answers.feed(bytes, client.alloc());
-        if (phase == Phase.ABANDONED) {
+        if (state.is(Phase.ABANDONED)) {
             forward.release();
             if (requests.allAnswered() && answers.atBoundary()) {
                 end();
@@ -732,7 +710,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 return;
             }
         }
-        if (phase != Phase.ACTIVE || dedicated) {
+        if (!state.is(Phase.ACTIVE) || dedicated) {
             return;
         }
         if (transactionOver()) {
@@ -758,15 +736,15 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onBackendEnded() {
-        ServerConnection ended = server;
+        ServerConnection ended = state.server();
         if (ended == null) {
             return;
         }
-        server = null;
+        state.detach();
         pool.cut(ended);
         requests.effects().transactionEnded();
         if (carried.held().isEmpty()) {
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
             proceed();
         } else {
             waitForServer();
@@ -782,7 +760,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     boolean idleInTransaction() {
-        return phase == Phase.ACTIVE
+        return state.is(Phase.ACTIVE)
                 && early == null
                 && answers.status() != Protocol.STATUS_IDLE
                 && requests.allAnswered()
@@ -801,7 +779,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onTransactionEnded() {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         if (current == null) {
             return;
         }
@@ -817,7 +795,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             carried.keep(PinReason.SEQUENCE);
         }
         if (carried.transactionEnded(current.state()) == CarriedSession.Next.ASK) {
-            phase = Phase.ASKING;
+            state.become(Phase.INSPECTING);
             String question = current.state().reports()
                     ? SessionReport.held()
                     : SessionReport.all(pool.sharedData().values().customNames());
@@ -829,10 +807,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onAnswer(ServerConnection from, InternalQuery.Result result) {
-        if (server != from || phase != Phase.ASKING) {
+        if (state.server() != from || !state.is(Phase.INSPECTING)) {
             return;
         }
-        phase = Phase.ACTIVE;
+        state.become(Phase.ACTIVE);
         carried.answered(
                 from.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
         if (requests.effects().namesLost()) {
@@ -845,7 +823,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** Between transactions: gives the server connection back if nothing holds it. */
     private void settle() {
-        ServerConnection current = server;
+        ServerConnection current = state.server();
         if (current == null) {
             return;
         }
@@ -855,8 +833,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             carried.hold(PinReason.STATEMENT, false);
         }
         if (carried.held().isEmpty()) {
-            server = null;
-            phase = Phase.IDLE;
+            state.detach();
+            state.become(Phase.IDLE);
             current.backend().setReading(true);
             pool.giveBack(current);
         } else if (!current.state().settings().equals(carried.settings())
@@ -880,10 +858,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onCancel(CompletableFuture<Done> done) {
-        ServerConnection current = server;
-        if (!loginCompleted && (phase == Phase.WAITING || phase == Phase.PREPARING)) {
+        ServerConnection current = state.server();
+        if (!loginCompleted && (state.is(Phase.WAITING) || state.is(Phase.RESTORING))) {
             fail(CANCELED);
-        } else if (phase == Phase.ACTIVE && responses.inFlight() && current != null) {
+        } else if (state.is(Phase.ACTIVE) && responses.inFlight() && current != null) {
             current.cancel().thenAccept(done::complete);
             return;
         } else if (loginCompleted && queued()) {
@@ -894,8 +872,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** The client has asked for something that no server connection has seen. */
     private boolean queued() {
-        boolean unseen = switch (phase) {
-            case WAITING, PREPARING, ASKING -> true;
+        boolean unseen = switch (state.phase()) {
+            case WAITING, RESTORING, INSPECTING -> true;
             case ACTIVE -> transactionOver();
             case JOINING, IDLE, ABANDONED, CLOSED -> false;
         };
@@ -904,9 +882,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** The request is answered as if it had been cancelled while it ran. A session that listens goes on waiting for that. */
     private void cancelQueued() {
-        if (phase == Phase.WAITING && carried.held().isEmpty()) {
+        if (state.is(Phase.WAITING) && carried.held().isEmpty()) {
             pool.withdraw(this);
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
         }
         refuseQueued(CANCELED_STATEMENT);
     }
@@ -930,22 +908,22 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** Its writer is gone; the server connection has been taken away. */
     void writerLost(ServerConnection lostServer, LeaseEvent.Reason reason) {
-        if (server != lostServer) {
+        if (state.server() != lostServer) {
             return;
         }
-        server = null;
+        state.detach();
         hearing = false;
         onListening();
-        switch (phase) {
+        switch (state.phase()) {
             // Nothing of the client's has reached it.
-            case PREPARING -> waitForServer();
-            case ASKING -> onLostWhileAsking(reason);
+            case RESTORING -> waitForServer();
+            case INSPECTING -> onLostWhileAsking(reason);
             case ACTIVE -> {
                 if (movable(reason)) {
                     waitForServer();
                 } else if (reason == LeaseEvent.Reason.STOPPED && movable(LeaseEvent.Reason.WRITER_LOST)) {
                     // It listens again when somebody has woken the database: asleep there is nobody to notify it.
-                    phase = Phase.IDLE;
+                    state.become(Phase.IDLE);
                 } else {
                     lost(WRITER_LOST);
                 }
@@ -961,7 +939,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 !requests.effects().any(Effects.CHANGED) && carried.held().isEmpty();
         requests.effects().transactionEnded();
         if (unchanged && reason != LeaseEvent.Reason.DELETED) {
-            phase = Phase.IDLE;
+            state.become(Phase.IDLE);
             proceed();
         } else {
             lost(WRITER_LOST);
@@ -982,22 +960,22 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     void databaseGone() {
-        if (phase != Phase.CLOSED) {
+        if (!state.is(Phase.CLOSED)) {
             lost(WRITER_LOST);
         }
     }
 
     /** The Gateway is about to stop: whoever is between two transactions goes. On the event loop, again and again. */
     void leaveIfIdle() {
-        boolean between = early == null && (phase == Phase.IDLE || (phase == Phase.ACTIVE && transactionOver()));
-        if (between || phase == Phase.JOINING || phase == Phase.ABANDONED) {
+        boolean between = early == null && (state.is(Phase.IDLE) || (state.is(Phase.ACTIVE) && transactionOver()));
+        if (between || state.is(Phase.JOINING) || state.is(Phase.ABANDONED)) {
             shutdown();
         }
     }
 
     /** The Gateway stops. On the event loop. */
     void shutdown() {
-        if (phase == Phase.ABANDONED) {
+        if (state.is(Phase.ABANDONED)) {
             end();
         } else {
             lost(STOPPING);
@@ -1008,8 +986,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        ServerConnection current = server;
-        if (phase != Phase.ACTIVE || current == null || requests.midMessage() || !responses.backendBusy()) {
+        ServerConnection current = state.server();
+        if (!state.is(Phase.ACTIVE) || current == null || requests.midMessage() || !responses.backendBusy()) {
             end();
             return;
         }
@@ -1018,7 +996,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** Nobody waits for the running query any more. It may end by itself, so that a commit is not cut short. */
     private void abandon(ServerConnection current) {
-        phase = Phase.ABANDONED;
+        state.become(Phase.ABANDONED);
         current.backend().flush();
         current.backend().setReading(true);
         long grace = gateway.settings().times().abandonedQueryGrace().toMillis();
@@ -1026,7 +1004,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     }
 
     private void onAbandonedTooLong(ServerConnection current) {
-        if (phase == Phase.ABANDONED) {
+        if (state.is(Phase.ABANDONED)) {
             LOG.info("session {}: cancels a query whose client is gone", connection.id);
             current.cancel().thenAccept(done -> pool.loop().execute(this::end));
         }
@@ -1058,11 +1036,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
 
     /** Gives everything back. The client channel is closed by whoever calls, or is closed already. */
     private void end() {
-        if (phase == Phase.CLOSED) {
+        if (state.is(Phase.CLOSED)) {
             return;
         }
-        Phase before = phase;
-        phase = Phase.CLOSED;
+        Phase before = state.phase();
+        state.become(Phase.CLOSED);
         onListening();
         key.ifPresent(gateway.cancelKeys()::remove);
         key = Optional.empty();
@@ -1073,8 +1051,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         boolean clean = answers.status() == Protocol.STATUS_IDLE && requests.allAnswered() && answers.atBoundary();
         answers.release();
         requests.statements().release();
-        ServerConnection current = server;
-        server = null;
+        ServerConnection current = state.server();
+        state.detach();
         if (current != null) {
             release(current, before, clean);
         }

@@ -1,0 +1,92 @@
+package io.spg99.gateway.server;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The phase of a client session, and the server connection that it has. The phase changes only in {@link #become}.
+ *
+ * <pre>
+ * JOINING    -- startup parameters are known ------------------------> IDLE
+ * JOINING    -- they are not, or the session is dedicated -----------> WAITING
+ * IDLE       -- a request finds no free connection; listens again ---> WAITING
+ * IDLE, WAITING -- gets a connection that differs from the session --> RESTORING
+ * IDLE, WAITING -- gets a connection that matches it ----------------> ACTIVE
+ * WAITING    -- request cancelled; a listener's database sleeps -----> IDLE
+ * RESTORING  -- restored --------------------------------------------> ACTIVE
+ * RESTORING  -- its role cannot be set ------------------------------> IDLE
+ * RESTORING  -- connection lost -------------------------------------> WAITING
+ * ACTIVE     -- transaction ended, not pinned; idle connection lost -> IDLE
+ * ACTIVE     -- a listener's connection is lost ---------------------> WAITING
+ * ACTIVE     -- a setting, statement or sequence must be put right --> RESTORING
+ * ACTIVE     -- the transaction may have left something behind ------> INSPECTING
+ * ACTIVE     -- client gone while a query runs ----------------------> ABANDONED
+ * INSPECTING -- answered --------------------------------------------> ACTIVE
+ * INSPECTING -- connection lost, and nothing had changed ------------> IDLE
+ * any        -- client gone, error, timeout, shutdown ---------------> CLOSED
+ * </pre>
+ */
+final class SessionState {
+
+    enum Phase {
+        /** The client's channel is moving to the pool's event loop. */
+        JOINING,
+        /** The session has no server connection and needs none. */
+        IDLE,
+        /** The session waits for a server connection. */
+        WAITING,
+        /** The Gateway restores the session's state on its server connection. */
+        RESTORING,
+        /** The client uses its server connection, or is pinned to it between transactions. */
+        ACTIVE,
+        /** The Gateway asks PostgreSQL what the last transaction left behind. */
+        INSPECTING,
+        /** The client is gone. Its query gets some time to end, and is then cancelled. */
+        ABANDONED,
+        CLOSED;
+
+        private boolean mayBecome(Phase next) {
+            return switch (this) {
+                case JOINING -> next == IDLE || next == WAITING || next == CLOSED;
+                case IDLE -> next == WAITING || next == RESTORING || next == ACTIVE || next == CLOSED;
+                case WAITING -> next == IDLE || next == RESTORING || next == ACTIVE || next == CLOSED;
+                case RESTORING -> next == IDLE || next == WAITING || next == ACTIVE || next == CLOSED;
+                case ACTIVE -> next != JOINING;
+                case INSPECTING -> next == IDLE || next == ACTIVE || next == CLOSED;
+                case ABANDONED -> next == CLOSED;
+                case CLOSED -> false;
+            };
+        }
+    }
+
+    private Phase phase = Phase.JOINING;
+    private @Nullable ServerConnection server;
+
+    Phase phase() {
+        return phase;
+    }
+
+    boolean is(Phase expected) {
+        return phase == expected;
+    }
+
+    /** @throws IllegalStateException if the table has no such transition, which is a bug in the Gateway */
+    void become(Phase next) {
+        if (next != phase && !phase.mayBecome(next)) {
+            throw new IllegalStateException("cannot change the phase of a session: from=" + phase + " to=" + next);
+        }
+        phase = next;
+    }
+
+    @Nullable
+    ServerConnection server() {
+        return server;
+    }
+
+    void attach(ServerConnection assigned) {
+        server = assigned;
+    }
+
+    void detach() {
+        server = null;
+    }
+}

@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
@@ -99,6 +100,24 @@ final class ClientConnection {
 
     void attach(ClientSession newSession) {
         session = newSession;
+    }
+
+    /** Stops reading and moves the channel to this event loop. One of the two tasks then runs there. */
+    void moveTo(EventLoop loop, Runnable whenMoved, Runnable whenFailed) {
+        channel.config().setAutoRead(false);
+        if (loop.inEventLoop()) {
+            whenMoved.run();
+            return;
+        }
+        channel.deregister()
+                .addListener(deregistered -> loop.register(channel).addListener(registered -> {
+                    if (registered.isSuccess()) {
+                        loop.execute(whenMoved);
+                    } else {
+                        channel.close();
+                        loop.execute(whenFailed);
+                    }
+                }));
     }
 
     /** True once the end has been decided: what the client still sends is of no interest. */

@@ -4,8 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.ssl.SslHandler;
-import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
@@ -13,48 +11,31 @@ import io.spg99.gateway.session.PinReason;
 import io.spg99.gateway.session.SessionReport;
 import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.Step;
-import io.spg99.gateway.wire.BackendStream;
-import io.spg99.gateway.wire.Effects;
 import io.spg99.gateway.wire.InternalQuery;
-import io.spg99.gateway.wire.Protocol;
-import io.spg99.gateway.wire.RequestTracker;
-import io.spg99.gateway.wire.ResponseQueue;
-import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SkippedRequest;
 import io.spg99.gateway.wire.SqlError;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A logged-in client. It has a server connection from the first message of a transaction to its end, and longer if its
- * session holds something that cannot be carried to another one; what can be carried is put up again on the next.
+ * A logged-in client. It has a server connection from the first message of a transaction to its end, and longer if it
+ * is pinned by something that cannot be carried to another connection. What can be carried is restored on the next one.
+ * A lost writer ends only the sessions that have a server connection, and not those that merely listen.
  *
- * {@link SessionState} has the table of its phases.
- *
- * A writer that is lost ends only sessions that have a server connection, and not even those that merely listen.
+ * <p>This class makes the transitions that {@link SessionState} lists. It runs on its pool's event loop.
  */
-final class ClientSession extends ChannelInboundHandlerAdapter implements BackendStream.Listener {
+final class ClientSession extends ChannelInboundHandlerAdapter implements PooledSession, ServerConnection.Receiver {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
-
-    /** Clients whose connections are no sign of the database being used. */
-    private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
-
-    /** Bytes a client may send before there is a server connection for it; then it is not read from. */
-    private static final int MAX_EARLY_BYTES = 65_536;
 
     private static final SqlError CANCELED =
             new SqlError("57014", "canceling the wait for the database due to user request");
@@ -64,7 +45,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             new SqlError("57P01", "terminating connection due to administrator command");
     private static final SqlError IDLE_IN_TRANSACTION =
             new SqlError("25P03", "terminating connection due to idle-in-transaction timeout");
-    private static final SqlError UNKNOWN = new SqlError(
+    private static final SqlError COMMIT_UNKNOWN = new SqlError(
             "08007",
             "transaction resolution unknown: the connection was lost while a commit may have been in progress",
             "The transaction may or may not have been committed. Reconnect and check before retrying.");
@@ -72,46 +53,26 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Channel client;
-    private final Map<String, String> parameters;
-    private final boolean dedicated;
-    private final boolean counted;
-    private final long number;
     private final ServerPool pool;
-
-    private final ResponseQueue responses = new ResponseQueue();
-    private final RequestTracker tracker = new RequestTracker(responses);
-    private final BackendStream answers = new BackendStream(tracker, responses, this);
-    private final ClientRequests requests;
+    private final SharedSessionData shared;
+    private final boolean dedicated;
+    /** Identifies this session to the server connections that it has used. */
+    private final long number;
 
     private final SessionState state = new SessionState();
-    private Optional<CancelKeys.Key> key;
-    /** What the client has sent and was not passed on. */
-    private @Nullable ByteBuf early;
-
-    private boolean loginCompleted;
-    private boolean told;
-    private long waitingSinceNanos = System.nanoTime();
-    /** When it was first seen idle in the transaction it is in; zero if it was not, or has sent something since. */
-    private long idleInTransactionNanos;
-    /** A channel's read is being handled: its end flushes. */
-    private boolean reading;
-    /** What was answered without a server connection. */
-    private final SkippedRequest skipped = new SkippedRequest();
-    /** The last freeze before which it has heard all notifications. */
-    private int heard;
-    /** It is being asked for. */
-    private boolean hearing;
-    /** The pool waits for it to listen again. */
-    private boolean relistening;
-
     private final CarriedSession carried;
-    /** What the client has been told of the parameters that PostgreSQL reports. */
-    private Map<String, String> reported = Map.of();
+    private final ClientInput input;
+    private final ClientOutput output;
+    private final SessionProtocol protocol;
+    private final ListenState listen;
+    private final SessionStatus status;
+
+    private Optional<CancelKeys.Key> key;
 
     /**
-     * @param parameters startup packet as a backend of its own would get it
-     * @param base       settings asked for there
-     * @param dedicated  session mode: a server connection of its own, for as long as it lasts
+     * @param parameters the startup packet, as a dedicated backend gets it
+     * @param base       the settings that the startup packet asks for
+     * @param dedicated  session mode: the session has a server connection of its own for as long as it lasts
      */
     ClientSession(
             ClientConnection connection,
@@ -121,206 +82,50 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             boolean dedicated) {
         this.connection = connection;
         this.pool = pool;
-        this.gateway = connection.gateway;
-        this.client = connection.channel;
-        this.parameters = parameters;
         this.dedicated = dedicated;
-        carried = new CarriedSession(base, pool.sharedData().values()::only, gateway.metrics()::pinned);
-        counted = !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
+        gateway = connection.gateway;
+        client = connection.channel;
+        shared = pool.sharedData();
+        carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned);
         number = gateway.ids().incrementAndGet();
-        requests = new ClientRequests(
-                pool.sharedData(),
-                gateway.settings().pool().preparedPerServer(),
-                carried,
-                dedicated,
-                tracker,
-                responses,
-                answers);
+        input = new ClientInput(client);
+        output = new ClientOutput(connection);
+        int preparedPerServer = gateway.settings().pool().preparedPerServer();
+        protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, state, output);
+        listen = new ListenState(pool);
+        status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
         key = Optional.of(gateway.cancelKeys().register(this));
     }
 
-    /** What the client sends to cancel its query; empty when the session has ended. */
+    /** The key that the client sends to cancel its query; empty once the session has ended. */
     Optional<CancelKeys.Key> key() {
         return key;
     }
 
-    boolean dedicated() {
-        return dedicated;
+    @Override
+    public SessionStatus status() {
+        return status;
     }
 
-    boolean counted() {
-        return counted;
-    }
-
-    Map<String, String> parameters() {
-        return parameters;
-    }
-
-    CarriedSession carried() {
-        return carried;
-    }
-
-    /** What new sessions begin with is another now. */
-    void keepDefaults(Map<String, String> replaced) {
+    @Override
+    public void keepDefaults(Map<String, String> replaced) {
         if (!dedicated) {
             carried.keepDefaults(replaced);
         }
     }
 
-    /** It keeps its server connection beyond transactions. */
-    boolean holds() {
-        return dedicated || !carried.held().isEmpty();
-    }
+    // ---- joining the pool
 
-    /** Something of it is under way in its server connection. */
-    boolean running() {
-        return switch (state.phase()) {
-            case RESTORING, INSPECTING, ABANDONED -> true;
-            case ACTIVE -> hearing || !transactionOver();
-            case JOINING, IDLE, WAITING, CLOSED -> false;
-        };
-    }
-
-    boolean listens() {
-        return carried.listens();
-    }
-
-    /** It listened to a writer that was stopped. */
-    boolean listensNowhere() {
-        return state.is(Phase.IDLE) && carried.listens();
-    }
-
-    /** It would hear nothing of what is notified now. */
-    boolean listenPending() {
-        return state.server() == null && carried.listens();
-    }
-
-    /** There is a writer again. */
-    void listenAgain() {
-        if (listensNowhere()) {
-            waitForServer();
-        }
-    }
-
-    /** Whether a sleeping database is to be woken for it: not to listen, as there is nobody to notify. */
-    boolean wakes() {
-        return counted && !restsListening();
-    }
-
-    private boolean restsListening() {
-        return loginCompleted && early == null && onlyListens();
-    }
-
-    /** The database does not serve it. */
-    void refused(SqlError error) {
-        if (state.is(Phase.WAITING) && restsListening()) {
-            pool.withdraw(this);
-            state.become(Phase.IDLE);
-        } else {
-            fail(error);
-        }
-    }
-
-    boolean hasHeard(int freeze) {
-        return !carried.listens() || heard >= freeze;
-    }
-
-    /** All notifications that are committed arrive before the answer. */
-    void hear(int freeze) {
-        ServerConnection current = state.server();
-        if (current == null || hearing) {
-            return;
-        }
-        hearing = true;
-        current.run("", result -> {
-            hearing = false;
-            heard = freeze;
-            pool.reportDraining();
-            proceed();
-        });
-    }
-
-    /** It asks for nothing, and would go on after the database has slept. */
-    boolean rests() {
-        return !dedicated
-                && !running()
-                && !state.is(Phase.WAITING)
-                && !state.is(Phase.JOINING)
-                && (carried.held().isEmpty() || onlyListens());
-    }
-
-    /** It cannot move to another writer. */
-    boolean blocksSwitchover() {
-        return !movable(LeaseEvent.Reason.WRITER_LOST);
-    }
-
-    /** The freeze is over. */
-    void resume() {
-        proceed();
-    }
-
-    long waitedNanos() {
-        return System.nanoTime() - waitingSinceNanos;
-    }
-
-    String id() {
-        return connection.id;
-    }
-
-    /** For the admin console. */
-    PoolLook.Client look() {
-        ServerConnection current = state.server();
-        PoolLook.State shown = switch (state.phase()) {
-            case JOINING -> PoolLook.State.LOGIN;
-            case WAITING -> PoolLook.State.WAITING;
-            case RESTORING, INSPECTING, ABANDONED -> PoolLook.State.ACTIVE;
-            case ACTIVE -> transactionOver() ? PoolLook.State.IDLE : PoolLook.State.ACTIVE;
-            case IDLE, CLOSED -> PoolLook.State.IDLE;
-        };
-        InetSocketAddress from = client.remoteAddress() instanceof InetSocketAddress address
-                ? address
-                : InetSocketAddress.createUnresolved("", 0);
-        SslHandler tls = client.pipeline().get(SslHandler.class);
-        return new PoolLook.Client(
-                connection.id,
-                shown,
-                from.getHostString(),
-                from.getPort(),
-                connection.began,
-                shown == PoolLook.State.WAITING ? waitedNanos() / 1000 : 0,
-                current != null && current.connected() ? current.key().processId() : 0,
-                tls == null ? "" : tls.engine().getSession().getProtocol(),
-                parameters.getOrDefault("application_name", ""),
-                dedicated,
-                carried.held().stream().map(PinReason::label).toList());
-    }
-
-    // ---- joining
-
-    /** Moves the client's channel to the pool's event loop, where all else happens. */
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        if (!client.isActive()) {
+        if (client.isActive()) {
+            connection.moveTo(pool.loop(), this::join, this::end);
+        } else {
             end();
-            return;
         }
-        client.config().setAutoRead(false);
-        if (pool.loop().inEventLoop()) {
-            joined();
-            return;
-        }
-        client.deregister()
-                .addListener(deregistered -> pool.loop().register(client).addListener(registered -> {
-                    if (registered.isSuccess()) {
-                        pool.loop().execute(this::joined);
-                    } else {
-                        client.close();
-                        pool.loop().execute(this::end);
-                    }
-                }));
     }
 
-    private void joined() {
+    private void join() {
         if (!state.is(Phase.JOINING)) {
             return;
         }
@@ -329,108 +134,150 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             return;
         }
         pool.join(this);
-        carried.base().customNames().forEach(pool.sharedData().values()::addCustomName);
+        carried.base().customNames().forEach(shared.values()::addCustomName);
         client.config().setAutoRead(true);
         Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
         if (known.isPresent()) {
             state.become(Phase.IDLE);
-            completeLogin(known.get());
+            output.completeLogin(known.get(), state.waitedNanos());
             proceed();
         } else {
             waitForServer();
         }
     }
 
-    private void completeLogin(Map<String, String> values) {
-        loginCompleted = true;
-        reported = values;
-        gateway.metrics().checkoutWait.record(Duration.ofNanos(waitedNanos()));
-        connection.send(out -> {
-            values.forEach((name, value) -> ServerMessages.parameterStatus(out, name, value));
-            ServerMessages.readyForQuery(out, Protocol.STATUS_IDLE);
-        });
+    // ---- getting a server connection
+
+    /** @return whether the session has a server connection that is ready for its request */
+    private boolean borrow() {
+        ServerConnection free = pool.take(this);
+        if (free == null) {
+            waitForServer();
+        } else {
+            use(free);
+        }
+        return state.is(Phase.ACTIVE);
     }
 
-    // ---- waiting for a server connection
-
     private void waitForServer() {
-        // A new one has waited since its login, also for its pool's thread.
-        if (!state.is(Phase.JOINING)) {
-            waitingSinceNanos = System.nanoTime();
-        }
         state.become(Phase.WAITING);
-        told = false;
+        output.waitBegins();
         pool.enqueue(this);
     }
 
-    void noticeWaiting(String why) {
-        if (!told) {
-            told = true;
-            SqlError notice = new SqlError("00000", "database \"" + parameters.get("database") + "\" " + why);
-            connection.send(out -> ServerMessages.notice(out, notice));
+    @Override
+    public void listenAgain() {
+        if (state.is(Phase.IDLE) && carried.listens()) {
+            waitForServer();
         }
     }
 
-    /** The pool lends a server connection. */
-    void lent(ServerConnection lent) {
+    @Override
+    public void noticeWaiting(String reason) {
+        output.noticeWaiting(status.parameters().get("database"), reason);
+    }
+
+    @Override
+    public void refused(SqlError error) {
+        if (state.is(Phase.WAITING) && status.onlyWantsToListen()) {
+            pool.withdraw(this);
+            state.become(Phase.IDLE);
+        } else {
+            fail(error);
+        }
+    }
+
+    @Override
+    public void assign(ServerConnection server) {
         if (!state.is(Phase.WAITING)) {
-            pool.giveBack(lent);
+            pool.giveBack(server);
             return;
         }
-        pool.traffic().waitedForServer(waitedNanos());
-        take(lent);
+        pool.traffic().waitedForServer(state.waitedNanos());
+        use(server);
         if (!state.is(Phase.RESTORING)) {
             proceed();
         }
     }
 
-    private void take(ServerConnection lent) {
-        state.attach(lent);
-        heard = 0; // freezes are counted anew when the database's actor is
-        lent.attach(this);
+    private void use(ServerConnection server) {
+        state.attach(server);
+        listen.serverAssigned();
+        server.attach(this, this);
         if (dedicated) {
             state.become(Phase.ACTIVE);
-            loginCompleted = true;
-            gateway.metrics().checkoutWait.record(Duration.ofNanos(waitedNanos()));
-            lent.takeLoginResponse().ifPresent(client::writeAndFlush);
+            output.completeLogin(server, state.waitedNanos());
             return;
         }
-        List<Step> missing = missing(lent, lent.beginUse(number));
+        boolean afterAnother = server.beginUse(number);
+        List<Step> missing = SessionRestore.missingSteps(server, carried, afterAnother, shared.sequencesRead());
         if (missing.isEmpty()) {
-            carried.takenTo(lent.state());
-            ready(lent);
+            carried.takenTo(server.state());
+            activate(server);
         } else {
             gateway.metrics().resets.increment();
-            prepare(lent, missing);
+            restore(server, missing);
         }
     }
 
-    private List<Step> missing(ServerConnection on, boolean afterAnother) {
-        boolean unknown = !on.state().reports() && afterAnother;
-        List<Step> missing = unknown ? carried.missingBehindOthers(on.state()) : carried.missingOn(on.state());
-        if (!pool.sharedData().sequencesRead()
-                || on.ownSequences()
-                || on.state().reports()) {
-            return missing;
+    private void activate(ServerConnection server) {
+        state.become(Phase.ACTIVE);
+        if (output.loginCompleted()) {
+            output.updateParameters(server.reported());
+        } else {
+            shared.values().learnWelcome(carried.base(), server.reported());
+            output.completeLogin(server.reported(), state.waitedNanos());
+            releaseUnlessPinned();
         }
-        List<Step> all = new ArrayList<>(missing);
-        all.addFirst(new Step(Step.Kind.OTHER, "", "DISCARD SEQUENCES"));
-        return all;
     }
 
-    private void prepare(ServerConnection on, List<Step> steps) {
+    // ---- restoring the session on it
+
+    private void restore(ServerConnection server, List<Step> steps) {
         state.become(Phase.RESTORING);
-        if (!relistening && carried.listens()) {
-            relistening = true;
-            pool.beginsToListen();
+        if (carried.listens()) {
+            listen.beginRestore();
         }
-        SessionRestore.run(on, carried, steps, refusals -> onPrepared(on, refusals));
+        SessionRestore.run(server, carried, steps, refusals -> onRestored(server, refusals));
     }
 
-    private void prepareAgain(ServerConnection on, Step statement) {
+    private void onRestored(ServerConnection server, List<SessionRestore.Refusal> refusals) {
+        if (!state.is(Phase.RESTORING, server)) {
+            return;
+        }
+        listen.endRestore();
+        if (!output.loginCompleted() && !refusals.isEmpty()) {
+            LOG.info("session {}: what its startup packet sets is refused", connection.id);
+            discard(server);
+            fail(refusals.getFirst().error());
+            return;
+        }
+        Optional<SqlError> roleError = SessionRestore.roleError(refusals);
+        if (roleError.isPresent() && !ClientRequests.leavesRole(input.pending())) {
+            // Under another role the client might have more privileges. The session lives on, and can set a new role.
+            discard(server);
+            state.become(Phase.IDLE);
+            refuseQueued(roleError.get());
+            return;
+        }
+        refusals.forEach(refusal -> carried.refused(refusal.step()));
+        carried.putUp(server.state());
+        if (shared.sequencesRead()) {
+            server.sequencesDiscarded();
+        }
+        activate(server);
+        proceed();
+        if (state.is(Phase.ACTIVE) && status.betweenTransactions()) {
+            // The request that needed the connection has been cancelled.
+            releaseUnlessPinned();
+        }
+    }
+
+    /** Tries again to prepare a statement of SQL's PREPARE that the next request needs. */
+    private void restoreStatement(ServerConnection server, Step statement) {
         state.become(Phase.RESTORING);
-        SessionRestore.run(on, carried, List.of(statement), refusals -> {
-            if (state.server() != on || !state.is(Phase.RESTORING)) {
+        SessionRestore.run(server, carried, List.of(statement), refusals -> {
+            if (!state.is(Phase.RESTORING, server)) {
                 return;
             }
             state.become(Phase.ACTIVE);
@@ -438,74 +285,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
                 carried.preparedAgain(statement);
                 proceed();
             } else {
-                settle();
+                releaseUnlessPinned();
                 refuseQueued(refusals.getFirst().error());
             }
         });
-    }
-
-    private void onPrepared(ServerConnection on, List<SessionRestore.Refusal> refusals) {
-        if (state.server() != on || !state.is(Phase.RESTORING)) {
-            return;
-        }
-        onListening();
-        if (!loginCompleted && !refusals.isEmpty()) {
-            LOG.info("session {}: what its startup packet sets is refused", connection.id);
-            state.detach();
-            pool.cut(on);
-            fail(refusals.getFirst().error());
-            return;
-        }
-        Optional<SqlError> withoutRole = refusals.stream()
-                .filter(refusal -> refusal.step().kind() == Step.Kind.ROLE)
-                .map(SessionRestore.Refusal::error)
-                .findFirst();
-        if (withoutRole.isPresent() && !ClientRequests.leavesRole(early)) {
-            // As somebody else the client might do more than it may. It lives on, and can choose another role.
-            state.detach();
-            pool.cut(on);
-            state.become(Phase.IDLE);
-            refuseQueued(withoutRole.get());
-            return;
-        }
-        refusals.forEach(refusal -> carried.refused(refusal.step()));
-        carried.putUp(on.state());
-        if (pool.sharedData().sequencesRead()) {
-            on.sequencesDiscarded();
-        }
-        ready(on);
-        proceed();
-        if (state.is(Phase.ACTIVE) && early == null && transactionOver()) {
-            // What it was wanted for has been cancelled.
-            settle();
-        }
-    }
-
-    private void onListening() {
-        if (relistening) {
-            relistening = false;
-            pool.listensAgain();
-        }
-    }
-
-    private void ready(ServerConnection on) {
-        state.become(Phase.ACTIVE);
-        if (!loginCompleted) {
-            pool.sharedData().values().learnWelcome(carried.base(), on.reported());
-            completeLogin(on.reported());
-            settle();
-        } else if (!reported.equals(on.reported())) {
-            tellParameters(on.reported());
-        }
-    }
-
-    private void tellParameters(Map<String, String> now) {
-        connection.send(out -> now.forEach((name, value) -> {
-            if (!value.equals(reported.get(name))) {
-                ServerMessages.parameterStatus(out, name, value);
-            }
-        }));
-        reported = now;
     }
 
     // ---- client to server
@@ -517,131 +300,84 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
             bytes.release();
             return;
         }
-        reading = true;
         pool.traffic().receivedFromClient(bytes.readableBytes());
         pool.markActive();
-        idleInTransactionNanos = 0;
-        ByteBuf before = early;
-        if (before == null) {
-            early = bytes;
-        } else if (before.refCnt() == 1 && before.isWritable(bytes.readableBytes())) {
-            before.writeBytes(bytes);
-            bytes.release();
-        } else {
-            early = client.alloc()
-                    .buffer(Math.max(before.readableBytes() + bytes.readableBytes(), before.readableBytes() * 2))
-                    .writeBytes(before)
-                    .writeBytes(bytes);
-            before.release();
-            bytes.release();
-        }
+        input.append(bytes);
         proceed();
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        reading = false;
-        ServerConnection current = state.server();
-        if (current != null && state.is(Phase.ACTIVE)) {
-            current.backend().flush();
-        }
-    }
-
-    /** Passes on what the client has sent, if now is the time. */
-    private void proceed() {
-        while ((state.is(Phase.IDLE) || state.is(Phase.ACTIVE) || skipped.active()) && early != null) {
-            // A session that listens begins nothing either; one that is in the way may end what pins it.
-            boolean frozen = state.is(Phase.ACTIVE) && pool.frozen() && !running() && !blocksSwitchover();
-            if (!skipped.active() && (requests.blocked() || frozen || hearing)) {
-                break;
-            }
-            if (!forward(early)) {
-                break;
-            }
-        }
-        ByteBuf rest = early;
-        if (rest != null && !rest.isReadable()) {
-            rest.release();
-            early = null;
-        } else if (rest != null && state.is(Phase.JOINING)) {
-            return;
-        }
-        boolean full = early != null && early.readableBytes() > MAX_EARLY_BYTES;
-        if (full && waits() && !skipped.active()) {
-            client.config().setAutoRead(false);
-        } else if (!client.config().isAutoRead() && (!waits() || skipped.active()) && serverWritable()) {
-            client.config().setAutoRead(true);
-        }
-        ServerConnection current = state.server();
-        if (!reading && current != null && state.is(Phase.ACTIVE)) {
-            current.backend().flush();
-        }
-    }
-
-    private boolean waits() {
-        return state.is(Phase.WAITING) || state.is(Phase.RESTORING) || state.is(Phase.INSPECTING) || requests.blocked();
-    }
-
-    private boolean serverWritable() {
-        ServerConnection current = state.server();
-        return current == null || current.backend().isWritable();
-    }
-
-    /** @return whether to try again: a server connection has been found */
-    private boolean forward(ByteBuf in) {
-        if (skipped.active()) {
-            SkippedRequest.End end = skipped.skip(in);
-            if (end == SkippedRequest.End.REACHED) {
-                connection.send(out -> ServerMessages.readyForQuery(out, Protocol.STATUS_IDLE));
-            }
-            return end != SkippedRequest.End.NOT_YET && in.isReadable();
-        }
-        ServerConnection current = state.server();
-        return switch (requests.forward(in, current)) {
-            case DONE, BLOCKED -> false;
-            case WANTS_SERVER -> borrow();
-            case WANTS_SEQUENCES_DISCARDED -> {
-                if (current != null) {
-                    prepare(current, List.of(new Step(Step.Kind.OTHER, "", "DISCARD SEQUENCES")));
-                }
-                yield false;
-            }
-            case WANTS_STATEMENT -> {
-                if (current != null) {
-                    prepareAgain(current, requests.unprepared());
-                }
-                yield false;
-            }
-            case TERMINATED -> {
-                client.close();
-                yield false;
-            }
-            case MALFORMED -> {
-                fail(requests.error());
-                yield false;
-            }
-        };
-    }
-
-    private boolean borrow() {
-        ServerConnection free = pool.take(this);
-        if (free == null) {
-            waitForServer();
-        } else {
-            take(free);
-        }
-        return state.is(Phase.ACTIVE);
+        input.readComplete();
+        flushServer();
     }
 
     @Override
-    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        ServerConnection current = state.server();
-        if (current != null && (state.is(Phase.ACTIVE))) {
-            current.backend().setReading(client.isWritable());
+    public void resume() {
+        proceed();
+    }
+
+    /** Forwards what the client has sent, as far as the phase allows. */
+    private void proceed() {
+        boolean more = true;
+        while (more && !input.isEmpty()) {
+            more = input.skipping() ? skip() : mayForward() && forward();
+        }
+        input.releaseIfConsumed();
+        if (!input.isEmpty() && state.is(Phase.JOINING)) {
+            return;
+        }
+        input.applyBackPressure(state.holdsRequests() || protocol.requests().blocked(), state.server());
+        if (!input.reading()) {
+            flushServer();
         }
     }
 
-    void backendWritable(boolean writable) {
+    private boolean mayForward() {
+        if (!state.is(Phase.IDLE) && !state.is(Phase.ACTIVE)) {
+            return false;
+        }
+        // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
+        boolean frozen = state.is(Phase.ACTIVE) && pool.frozen() && !status.running() && !status.blocksSwitchover();
+        return !frozen && !protocol.requests().blocked() && !listen.flushing();
+    }
+
+    /** @return whether another request follows the skipped one */
+    private boolean skip() {
+        SkippedRequest.End end = input.skip();
+        if (end == SkippedRequest.End.REACHED) {
+            output.readyForQuery();
+        }
+        return end != SkippedRequest.End.NOT_YET && input.isReadable();
+    }
+
+    /** @return whether to call again, because a server connection has been found */
+    private boolean forward() {
+        ClientRequests requests = protocol.requests();
+        ServerConnection server = state.server();
+        switch (requests.forward(Objects.requireNonNull(input.pending()), server)) {
+            case DONE, BLOCKED -> {}
+            case WANTS_SERVER -> {
+                return borrow();
+            }
+            case WANTS_SEQUENCES_DISCARDED ->
+                restore(Objects.requireNonNull(server), List.of(SessionRestore.DISCARD_SEQUENCES));
+            case WANTS_STATEMENT -> restoreStatement(Objects.requireNonNull(server), requests.unprepared());
+            case TERMINATED -> client.close();
+            case MALFORMED -> fail(requests.error());
+        }
+        return false;
+    }
+
+    private void flushServer() {
+        ServerConnection server = state.server();
+        if (server != null && state.is(Phase.ACTIVE)) {
+            server.backend().flush();
+        }
+    }
+
+    @Override
+    public void backendWritable(boolean writable) {
         if (state.is(Phase.ACTIVE)) {
             client.config().setAutoRead(writable);
         }
@@ -650,99 +386,181 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
     // ---- server to client
 
     @Override
-    public boolean parameter(String name, String value) {
-        ServerConnection current = state.server();
-        boolean forClient = current == null || current.parameter(name, value);
-        if (current != null && !dedicated) {
-            reported = current.reported();
-        }
-        return forClient;
-    }
-
-    @Override
-    public void statementsGone() {
-        ServerConnection current = state.server();
-        if (current != null && !dedicated) {
-            current.forgetStatements(requests.statements().allDeallocated());
-            carried.statementsGone();
-        }
-    }
-
-    void notified(ByteBuf notifications) {
-        client.writeAndFlush(notifications);
-    }
-
-    /** Frees the buffer. */
-    void received(ByteBuf bytes) {
-        ByteBuf forward = answers.feed(bytes, client.alloc());
+    public void received(ByteBuf bytes) {
+        ByteBuf forClient = protocol.answers().feed(bytes, client.alloc());
         if (state.is(Phase.ABANDONED)) {
-            forward.release();
-            if (requests.allAnswered() && answers.atBoundary()) {
+            forClient.release();
+            if (protocol.drained()) {
                 end();
             }
             return;
         }
-        if (forward.isReadable()) {
-            pool.traffic().sentToClient(forward.readableBytes());
-            client.write(forward);
+        if (forClient.isReadable()) {
+            pool.traffic().sentToClient(forClient.readableBytes());
+            client.write(forClient);
         } else {
-            forward.release();
+            forClient.release();
         }
-        switch (answers.verdict()) {
-            case GO_ON -> {}
-            case FATAL_PASSED -> {
-                // The backend's end, which comes next, is that of the session.
-                return;
-            }
+        switch (protocol.answers().verdict()) {
+            case GO_ON -> onAnswersForwarded();
+            // The backend closes next, and that ends the session.
+            case FATAL_PASSED -> {}
             case ENDED_IDLE -> {
                 client.flush();
-                onBackendEnded();
-                return;
+                onBackendEndedIdle();
             }
-            case COMMIT_UNKNOWN -> {
-                fail(UNKNOWN);
-                return;
-            }
+            case COMMIT_UNKNOWN -> fail(COMMIT_UNKNOWN);
             case MALFORMED -> {
                 LOG.error("session {}: the backend does not speak the protocol", connection.id);
                 end();
                 connection.closeAfterFlush();
-                return;
             }
         }
+    }
+
+    private void onAnswersForwarded() {
         if (!state.is(Phase.ACTIVE) || dedicated) {
             return;
         }
-        if (transactionOver()) {
-            // Whoever has the server connection next hears of the end of this read.
+        if (protocol.transactionOver()) {
+            // Flush now, because the end of this read is reported to the connection's next session.
             client.flush();
             onTransactionEnded();
         }
-        if (early != null && !requests.blocked()) {
+        if (!input.isEmpty() && !protocol.requests().blocked()) {
             proceed();
         }
     }
 
     @Override
-    public boolean outlivesBackend() {
-        // Of what it leaves behind all is known: nothing, or that it listens.
-        int unknown = carried.held().isEmpty() ? Effects.CHANGED | Effects.LOAD | Effects.HIDDEN : ~0;
-        return !dedicated
-                && !carried.lasts()
-                && !requests.effects().any(unknown)
-                && !requests.effects().readsSequences()
-                && !requests.statements().pinsSession()
-                && (carried.held().isEmpty() || movable(LeaseEvent.Reason.WRITER_LOST));
+    public void backendReadComplete() {
+        client.flush();
     }
 
-    private void onBackendEnded() {
-        ServerConnection ended = state.server();
-        if (ended == null) {
+    @Override
+    public void notified(ByteBuf notifications) {
+        client.writeAndFlush(notifications);
+    }
+
+    @Override
+    public void flushNotifications(int freeze) {
+        ServerConnection server = state.server();
+        if (server != null) {
+            listen.flush(server, freeze, this::proceed);
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        ServerConnection server = state.server();
+        if (server != null && state.is(Phase.ACTIVE)) {
+            server.backend().setReading(client.isWritable());
+        }
+    }
+
+    // ---- the end of a transaction
+
+    private void onTransactionEnded() {
+        ServerConnection server = state.server();
+        if (server == null) {
             return;
         }
+        pool.traffic().transactionEnded();
+        if (protocol.endTransaction(server)) {
+            state.become(Phase.INSPECTING);
+            String question = server.state().reports()
+                    ? SessionReport.held()
+                    : SessionReport.all(shared.values().customNames());
+            server.run(question, result -> onInspected(server, result));
+        } else {
+            releaseUnlessPinned();
+        }
+    }
+
+    private void onInspected(ServerConnection server, InternalQuery.Result result) {
+        if (state.is(Phase.INSPECTING, server)) {
+            state.become(Phase.ACTIVE);
+            protocol.inspected(server, result);
+            releaseUnlessPinned();
+            proceed();
+        }
+    }
+
+    /** Between transactions: gives the server connection back, unless the session is pinned to it. */
+    private void releaseUnlessPinned() {
+        ServerConnection server = state.server();
+        if (server == null) {
+            return;
+        }
+        protocol.updateStatementPin();
+        if (carried.held().isEmpty()) {
+            state.detach();
+            state.become(Phase.IDLE);
+            server.backend().setReading(true);
+            pool.giveBack(server);
+        } else if (!server.state().settings().equals(carried.settings())
+                && !carried.held().contains(PinReason.NOT_UNDERSTOOD)) {
+            // A RESET went back to the server's default, not to the value in this client's startup packet.
+            List<Step> missing = SessionRestore.missingSteps(server, carried, false, shared.sequencesRead());
+            if (!missing.isEmpty()) {
+                restore(server, missing);
+            }
+        }
+        pool.reportDraining();
+    }
+
+    // ---- cancel
+
+    /** Handles a cancel request of this session's client. May be called from any thread. */
+    CompletionStage<Done> cancel() {
+        CompletableFuture<Done> done = new CompletableFuture<>();
+        pool.loop().execute(() -> onCancel(done));
+        return done;
+    }
+
+    private void onCancel(CompletableFuture<Done> done) {
+        ServerConnection server = state.server();
+        if (!output.loginCompleted() && (state.is(Phase.WAITING) || state.is(Phase.RESTORING))) {
+            fail(CANCELED);
+        } else if (state.is(Phase.ACTIVE) && protocol.inFlight() && server != null) {
+            server.cancel().thenAccept(done::complete);
+            return;
+        } else if (output.loginCompleted() && status.hasQueuedRequest()) {
+            // A listener stays in the queue, because it still needs a connection to listen on.
+            if (state.is(Phase.WAITING) && carried.held().isEmpty()) {
+                pool.withdraw(this);
+                state.become(Phase.IDLE);
+            }
+            refuseQueued(CANCELED_STATEMENT);
+        }
+        done.complete(Done.getInstance());
+    }
+
+    /** Answers a request that no server connection has seen with an error, as if it had failed while it ran. */
+    private void refuseQueued(SqlError error) {
+        if (input.isReadable()) {
+            input.beginSkipping();
+            LOG.info("session {}: {} {}", connection.id, error.sqlState(), error.message());
+            output.error(error);
+        }
+        proceed();
+    }
+
+    // ---- losing the server connection
+
+    private void discard(ServerConnection server) {
         state.detach();
-        pool.cut(ended);
-        requests.effects().transactionEnded();
+        pool.cut(server);
+    }
+
+    /** The backend has ended between two transactions, and the session can go on with another one. */
+    private void onBackendEndedIdle() {
+        ServerConnection server = state.server();
+        if (server == null) {
+            return;
+        }
+        discard(server);
+        protocol.forgetTransaction();
         if (carried.held().isEmpty()) {
             state.become(Phase.IDLE);
             proceed();
@@ -751,262 +569,65 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         }
     }
 
-    void backendReadComplete() {
-        client.flush();
-    }
-
-    private boolean transactionOver() {
-        return answers.status() == Protocol.STATUS_IDLE && requests.allAnswered() && answers.atBoundary();
-    }
-
-    boolean idleInTransaction() {
-        return state.is(Phase.ACTIVE)
-                && early == null
-                && answers.status() != Protocol.STATUS_IDLE
-                && requests.allAnswered()
-                && answers.atBoundary();
-    }
-
-    /** To be called again and again: it is idle from the first time on that it is seen so. */
-    void endIfIdleInTransaction(long now, Duration limit) {
-        if (!idleInTransaction()) {
-            idleInTransactionNanos = 0;
-        } else if (idleInTransactionNanos == 0) {
-            idleInTransactionNanos = now;
-        } else if (now - idleInTransactionNanos > limit.toNanos()) {
-            fail(IDLE_IN_TRANSACTION);
-        }
-    }
-
-    private void onTransactionEnded() {
-        ServerConnection current = state.server();
-        if (current == null) {
-            return;
-        }
-        pool.traffic().transactionEnded();
-        TransactionEffects effects = requests.effects();
-        if (effects.any(Effects.LOAD)) {
-            carried.keep(PinReason.LOAD);
-        }
-        if (effects.any(Effects.HIDDEN)) {
-            carried.keep(PinReason.HIDDEN);
-        }
-        if (requests.effects().readsSequences()) {
-            carried.keep(PinReason.SEQUENCE);
-        }
-        if (carried.transactionEnded(current.state()) == CarriedSession.Next.ASK) {
-            state.become(Phase.INSPECTING);
-            String question = current.state().reports()
-                    ? SessionReport.held()
-                    : SessionReport.all(pool.sharedData().values().customNames());
-            current.run(question, result -> onAnswer(current, result));
-        } else {
-            requests.effects().transactionEnded();
-            settle();
-        }
-    }
-
-    private void onAnswer(ServerConnection from, InternalQuery.Result result) {
-        if (state.server() != from || !state.is(Phase.INSPECTING)) {
-            return;
-        }
-        state.become(Phase.ACTIVE);
-        carried.answered(
-                from.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
-        if (requests.effects().namesLost()) {
-            carried.keep(PinReason.HIDDEN);
-        }
-        requests.effects().transactionEnded();
-        settle();
-        proceed();
-    }
-
-    /** Between transactions: gives the server connection back if nothing holds it. */
-    private void settle() {
-        ServerConnection current = state.server();
-        if (current == null) {
-            return;
-        }
-        if (requests.statements().pinsSession()) {
-            carried.hold(PinReason.STATEMENT, true);
-        } else if (!carried.hasPrepared()) {
-            carried.hold(PinReason.STATEMENT, false);
-        }
-        if (carried.held().isEmpty()) {
-            state.detach();
-            state.become(Phase.IDLE);
-            current.backend().setReading(true);
-            pool.giveBack(current);
-        } else if (!current.state().settings().equals(carried.settings())
-                && !carried.held().contains(PinReason.NOT_UNDERSTOOD)) {
-            // A RESET went back to what the server has, not to what this client's startup packet says.
-            List<Step> missing = missing(current, false);
-            if (!missing.isEmpty()) {
-                prepare(current, missing);
-            }
-        }
-        pool.reportDraining();
-    }
-
-    // ---- cancel
-
-    /** A cancel request of this session's client. From any thread. */
-    CompletionStage<Done> cancel() {
-        CompletableFuture<Done> done = new CompletableFuture<>();
-        pool.loop().execute(() -> onCancel(done));
-        return done;
-    }
-
-    private void onCancel(CompletableFuture<Done> done) {
-        ServerConnection current = state.server();
-        if (!loginCompleted && (state.is(Phase.WAITING) || state.is(Phase.RESTORING))) {
-            fail(CANCELED);
-        } else if (state.is(Phase.ACTIVE) && responses.inFlight() && current != null) {
-            current.cancel().thenAccept(done::complete);
-            return;
-        } else if (loginCompleted && queued()) {
-            cancelQueued();
-        }
-        done.complete(Done.getInstance());
-    }
-
-    /** The client has asked for something that no server connection has seen. */
-    private boolean queued() {
-        boolean unseen = switch (state.phase()) {
-            case WAITING, RESTORING, INSPECTING -> true;
-            case ACTIVE -> transactionOver();
-            case JOINING, IDLE, ABANDONED, CLOSED -> false;
-        };
-        return unseen && !skipped.active() && early != null && early.isReadable();
-    }
-
-    /** The request is answered as if it had been cancelled while it ran. A session that listens goes on waiting for that. */
-    private void cancelQueued() {
-        if (state.is(Phase.WAITING) && carried.held().isEmpty()) {
-            pool.withdraw(this);
-            state.become(Phase.IDLE);
-        }
-        refuseQueued(CANCELED_STATEMENT);
-    }
-
-    /** Answers what no server connection has seen. */
-    private void refuseQueued(SqlError error) {
-        if (early != null && early.isReadable()) {
-            skipped.begin();
-            LOG.info("session {}: {} {}", connection.id, error.sqlState(), error.message());
-            connection.send(out -> ServerMessages.error(out, error));
-        }
-        proceed();
-    }
-
-    // ---- losing the server connection
-
-    /** Its backend has closed. The pool has forgotten it. */
-    void serverClosed(ServerConnection lostServer) {
-        writerLost(lostServer, LeaseEvent.Reason.WRITER_LOST);
-    }
-
-    /** Its writer is gone; the server connection has been taken away. */
-    void writerLost(ServerConnection lostServer, LeaseEvent.Reason reason) {
-        if (state.server() != lostServer) {
+    @Override
+    public void serverLost(ServerConnection server, LeaseEvent.Reason reason) {
+        if (state.server() != server) {
             return;
         }
         state.detach();
-        hearing = false;
-        onListening();
+        listen.serverLost();
         switch (state.phase()) {
-            // Nothing of the client's has reached it.
+            // No request of the client has reached the connection.
             case RESTORING -> waitForServer();
-            case INSPECTING -> onLostWhileAsking(reason);
-            case ACTIVE -> {
-                if (movable(reason)) {
-                    waitForServer();
-                } else if (reason == LeaseEvent.Reason.STOPPED && movable(LeaseEvent.Reason.WRITER_LOST)) {
-                    // It listens again when somebody has woken the database: asleep there is nobody to notify it.
-                    state.become(Phase.IDLE);
-                } else {
-                    lost(WRITER_LOST);
-                }
-            }
+            case INSPECTING -> onLostWhileInspecting(reason);
+            case ACTIVE -> onLostWhileActive(reason);
             case ABANDONED -> end();
             case JOINING, IDLE, WAITING, CLOSED -> {}
         }
     }
 
-    /** What the transaction left behind is not known, unless it was only asked for because its text was new. */
-    private void onLostWhileAsking(LeaseEvent.Reason reason) {
-        boolean unchanged =
-                !requests.effects().any(Effects.CHANGED) && carried.held().isEmpty();
-        requests.effects().transactionEnded();
-        if (unchanged && reason != LeaseEvent.Reason.DELETED) {
+    /** The answer will never come, so the session goes on only if the transaction's text shows no change. */
+    private void onLostWhileInspecting(LeaseEvent.Reason reason) {
+        if (protocol.forgetTransaction() && reason != LeaseEvent.Reason.DELETED) {
             state.become(Phase.IDLE);
             proceed();
         } else {
-            lost(WRITER_LOST);
+            abort(WRITER_LOST);
         }
     }
 
-    /** It only listens: that can be done elsewhere. A database that was stopped is not woken by listeners. */
-    private boolean movable(LeaseEvent.Reason reason) {
-        return reason == LeaseEvent.Reason.WRITER_LOST
-                && onlyListens()
-                && requests.allAnswered()
-                && answers.status() == Protocol.STATUS_IDLE
-                && !answers.midMessage();
-    }
-
-    private boolean onlyListens() {
-        return carried.held().equals(EnumSet.of(PinReason.LISTEN));
-    }
-
-    void databaseGone() {
-        if (!state.is(Phase.CLOSED)) {
-            lost(WRITER_LOST);
-        }
-    }
-
-    /** The Gateway is about to stop: whoever is between two transactions goes. On the event loop, again and again. */
-    void leaveIfIdle() {
-        boolean between = early == null && (state.is(Phase.IDLE) || (state.is(Phase.ACTIVE) && transactionOver()));
-        if (between || state.is(Phase.JOINING) || state.is(Phase.ABANDONED)) {
-            shutdown();
-        }
-    }
-
-    /** The Gateway stops. On the event loop. */
-    void shutdown() {
-        if (state.is(Phase.ABANDONED)) {
-            end();
+    private void onLostWhileActive(LeaseEvent.Reason reason) {
+        if (reason == LeaseEvent.Reason.WRITER_LOST && protocol.isIdleListener()) {
+            waitForServer();
+        } else if (reason == LeaseEvent.Reason.STOPPED && protocol.isIdleListener()) {
+            // A sleeping database sends no notifications. The session listens again after another client wakes it.
+            state.become(Phase.IDLE);
         } else {
-            lost(STOPPING);
+            abort(WRITER_LOST);
         }
     }
 
-    // ---- the end
+    // ---- the end of the session
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        ServerConnection current = state.server();
-        if (!state.is(Phase.ACTIVE) || current == null || requests.midMessage() || !responses.backendBusy()) {
+        ServerConnection server = state.server();
+        if (!state.is(Phase.ACTIVE) || server == null || !protocol.backendBusy()) {
             end();
             return;
         }
-        abandon(current);
-    }
-
-    /** Nobody waits for the running query any more. It may end by itself, so that a commit is not cut short. */
-    private void abandon(ServerConnection current) {
+        // The running query gets some time to end by itself, so that a commit is not cut short.
         state.become(Phase.ABANDONED);
-        current.backend().flush();
-        current.backend().setReading(true);
+        server.backend().flush();
+        server.backend().setReading(true);
         long grace = gateway.settings().times().abandonedQueryGrace().toMillis();
-        pool.loop().schedule(() -> onAbandonedTooLong(current), grace, TimeUnit.MILLISECONDS);
+        pool.loop().schedule(() -> onAbandonedTooLong(server), grace, TimeUnit.MILLISECONDS);
     }
 
-    private void onAbandonedTooLong(ServerConnection current) {
+    private void onAbandonedTooLong(ServerConnection server) {
         if (state.is(Phase.ABANDONED)) {
             LOG.info("session {}: cancels a query whose client is gone", connection.id);
-            current.cancel().thenAccept(done -> pool.loop().execute(this::end));
+            server.cancel().thenAccept(done -> pool.loop().execute(this::end));
         }
     }
 
@@ -1016,62 +637,90 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Backen
         ctx.close();
     }
 
-    /** The server connection is, or has to be, no more. What the client is told depends on what was in flight. */
-    private void lost(SqlError otherwise) {
-        boolean heard = tracker.terminated() || answers.verdict() == BackendStream.Verdict.FATAL_PASSED;
-        if (heard || answers.midMessage()) {
-            // In the middle of a message no error can be put in: the broken connection has to say it.
-            LOG.info("session {}: closed with the backend connection", connection.id);
-            end();
-            connection.closeAfterFlush();
-        } else {
-            fail(tracker.mayCommit() ? UNKNOWN : otherwise);
+    @Override
+    public void endIfIdleInTransaction(long nowNanos, Duration limit) {
+        if (!status.idleInTransaction()) {
+            input.resetIdleTime();
+        } else if (input.idleLongerThan(limit, nowNanos)) {
+            fail(IDLE_IN_TRANSACTION);
         }
     }
 
-    void fail(SqlError error) {
+    @Override
+    public void databaseDeleted() {
+        if (!state.is(Phase.CLOSED)) {
+            abort(WRITER_LOST);
+        }
+    }
+
+    /** Called repeatedly while the Gateway prepares to stop. Ends the session if it is between two transactions. */
+    void leaveIfIdle() {
+        if (status.betweenTransactions() || state.is(Phase.JOINING) || state.is(Phase.ABANDONED)) {
+            shutdown();
+        }
+    }
+
+    @Override
+    public void shutdown() {
+        if (state.is(Phase.ABANDONED)) {
+            end();
+        } else {
+            abort(STOPPING);
+        }
+    }
+
+    /** Ends the session whatever is in flight. If that may be a commit, the client is told so in place of the error. */
+    private void abort(SqlError error) {
+        if (protocol.takesFinalError()) {
+            fail(protocol.mayCommit() ? COMMIT_UNKNOWN : error);
+        } else {
+            LOG.info("session {}: closed with the backend connection", connection.id);
+            end();
+            connection.closeAfterFlush();
+        }
+    }
+
+    @Override
+    public void fail(SqlError error) {
         end();
         connection.fatal(error);
     }
 
-    /** Gives everything back. The client channel is closed by whoever calls, or is closed already. */
+    /** Releases all that the session holds. The caller closes the client's channel, unless it is closed already. */
     private void end() {
-        if (state.is(Phase.CLOSED)) {
+        Phase before = state.phase();
+        if (before == Phase.CLOSED) {
             return;
         }
-        Phase before = state.phase();
         state.become(Phase.CLOSED);
-        onListening();
+        listen.endRestore();
         key.ifPresent(gateway.cancelKeys()::remove);
         key = Optional.empty();
-        if (early != null) {
-            early.release();
-            early = null;
-        }
-        boolean clean = answers.status() == Protocol.STATUS_IDLE && requests.allAnswered() && answers.atBoundary();
-        answers.release();
-        requests.statements().release();
-        ServerConnection current = state.server();
+        input.release();
+        boolean transactionOver = protocol.transactionOver();
+        protocol.release();
+        ServerConnection server = state.server();
         state.detach();
-        if (current != null) {
-            release(current, before, clean);
+        if (server != null) {
+            returnToPool(server, before, transactionOver);
         }
         if (before != Phase.JOINING) {
             pool.leave(this);
         }
     }
 
-    private void release(ServerConnection current, Phase before, boolean clean) {
-        boolean lendable = !dedicated && clean && !carried.lasts(PinReason.LOAD) && !carried.lasts(PinReason.HIDDEN);
-        if (lendable && before == Phase.ACTIVE && carried.held().isEmpty()) {
-            pool.giveBack(current);
-        } else if (lendable && (before == Phase.ACTIVE || before == Phase.ABANDONED)) {
-            pool.clean(current);
-        } else if (!requests.midMessage() && !responses.inFlight()) {
-            pool.drop(current);
+    private void returnToPool(ServerConnection server, Phase before, boolean transactionOver) {
+        boolean reusable =
+                !dedicated && transactionOver && !carried.lasts(PinReason.LOAD) && !carried.lasts(PinReason.HIDDEN);
+        if (reusable && before == Phase.ACTIVE && carried.held().isEmpty()) {
+            pool.giveBack(server);
+        } else if (reusable && (before == Phase.ACTIVE || before == Phase.ABANDONED)) {
+            pool.clean(server);
+        } else if (protocol.requests().allAnswered()) {
+            pool.drop(server);
             pool.serve();
         } else {
-            pool.cut(current);
+            pool.cut(server);
         }
     }
 }

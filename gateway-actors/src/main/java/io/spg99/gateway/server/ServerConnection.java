@@ -31,17 +31,31 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerConnection implements BackendConnection.Listener {
 
+    /** Takes the backend's output while a session uses the connection. */
+    interface Receiver {
+        /** The receiver releases the buffer. */
+        void received(ByteBuf bytes);
+
+        /** Notifications that arrived during a query of the Gateway. The receiver releases the buffer. */
+        void notified(ByteBuf notifications);
+
+        void backendReadComplete();
+
+        void backendWritable(boolean writable);
+    }
+
     private static final String STANDBY = "in_hot_standby";
 
     private final ServerPool pool;
     /** The dedicated session that this connection was opened for and ends with; null for a shared connection. */
-    private final @Nullable ClientSession owner;
+    private final @Nullable PooledSession owner;
 
     private final long openedNanos = System.nanoTime();
     private final Instant began = Instant.now();
 
     private @Nullable BackendConnection backend;
-    private @Nullable ClientSession session;
+    private @Nullable PooledSession session;
+    private @Nullable Receiver receiver;
     private @Nullable InternalQuery query;
     private @Nullable Consumer<InternalQuery.Result> done;
     /** Cancel requests in flight. They must not hit the next session, so the connection is not assigned meanwhile. */
@@ -67,7 +81,7 @@ final class ServerConnection implements BackendConnection.Listener {
     /** The values of currval and lastval in the backend belong to the current session. */
     private boolean ownSequences;
 
-    private ServerConnection(ServerPool pool, @Nullable ClientSession owner) {
+    private ServerConnection(ServerPool pool, @Nullable PooledSession owner) {
         this.pool = pool;
         this.owner = owner;
     }
@@ -81,7 +95,7 @@ final class ServerConnection implements BackendConnection.Listener {
             ServerPool pool,
             Lease lease,
             Map<String, String> parameters,
-            @Nullable ClientSession owner,
+            @Nullable PooledSession owner,
             EventLoop loop,
             boolean ahead) {
         ServerConnection server = new ServerConnection(pool, owner);
@@ -116,21 +130,23 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     @Nullable
-    ClientSession owner() {
+    PooledSession owner() {
         return owner;
     }
 
     @Nullable
-    ClientSession session() {
+    PooledSession session() {
         return session;
     }
 
-    void attach(ClientSession user) {
+    void attach(PooledSession user, Receiver output) {
         session = user;
+        receiver = output;
     }
 
     void detach() {
         session = null;
+        receiver = null;
     }
 
     /** The backend's answer to the login, for the owner. The caller releases the buffer. */
@@ -142,7 +158,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     /** For the admin console. */
     PoolLook.Server look() {
-        ClientSession user = session == null ? owner : session;
+        PooledSession user = session == null ? owner : session;
         PoolLook.State state = !connected
                 ? PoolLook.State.LOGIN
                 : user != null || query != null ? PoolLook.State.ACTIVE : PoolLook.State.IDLE;
@@ -152,7 +168,7 @@ final class ServerConnection implements BackendConnection.Listener {
                 writer.host() + ":" + writer.port(),
                 began,
                 connected ? key().processId() : 0,
-                user == null ? "" : user.id(),
+                user == null ? "" : user.status().id(),
                 generation());
     }
 
@@ -327,7 +343,7 @@ final class ServerConnection implements BackendConnection.Listener {
     @Override
     public void received(ByteBuf bytes) {
         InternalQuery current = query;
-        ClientSession user = session;
+        Receiver user = receiver;
         if (current != null) {
             current.feed(bytes, this::parameter);
             current.takeNotifications().ifPresent(notifications -> {
@@ -360,7 +376,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     @Override
     public void readComplete() {
-        ClientSession user = session;
+        Receiver user = receiver;
         if (user != null) {
             user.backendReadComplete();
         }
@@ -368,7 +384,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     @Override
     public void writabilityChanged(boolean writable) {
-        ClientSession user = session;
+        Receiver user = receiver;
         if (user != null) {
             user.backendWritable(writable);
         }

@@ -68,9 +68,9 @@ final class ServerPool implements LeaseHolder {
     private final Map<String, String> login;
     private final GatewaySettings.Pool limits;
 
-    private final Set<ClientSession> sessions = new HashSet<>();
+    private final Set<PooledSession> sessions = new HashSet<>();
     /** First come, first served. */
-    private final LinkedHashSet<ClientSession> waiting = new LinkedHashSet<>();
+    private final LinkedHashSet<PooledSession> waiting = new LinkedHashSet<>();
 
     private final Set<ServerConnection> servers = new HashSet<>();
     /** Free ones; the one used last is lent first, so that the others may end. */
@@ -222,7 +222,7 @@ final class ServerPool implements LeaseHolder {
     // ---- sessions
 
     /** A pool that was closed meanwhile opens again; should there be another by now, both serve. */
-    void join(ClientSession session) {
+    void join(PooledSession session) {
         if (closed) {
             closed = false;
             gateway.pools().restore(databaseId, all, this);
@@ -234,13 +234,13 @@ final class ServerPool implements LeaseHolder {
         sessions.add(session);
         markActive();
         startTick();
-        if (session.counted()) {
+        if (session.status().counted()) {
             counted++;
             tellCount();
         }
     }
 
-    void leave(ClientSession session) {
+    void leave(PooledSession session) {
         waiting.remove(session);
         if (!sessions.remove(session)) {
             return;
@@ -248,12 +248,12 @@ final class ServerPool implements LeaseHolder {
         if (listenPending) {
             updateListenPending();
         }
-        if (session.dedicated()) {
+        if (session.status().dedicated()) {
             List.copyOf(servers).stream()
                     .filter(server -> server.owner() == session)
                     .forEach(this::drop);
         }
-        if (session.counted()) {
+        if (session.status().counted()) {
             counted--;
             resting = Math.min(resting, counted);
             tellCount();
@@ -286,10 +286,13 @@ final class ServerPool implements LeaseHolder {
     private void lookIfQuiet() {
         boolean silent = !activeSinceTick;
         activeSinceTick = false;
-        if (silent && !quiet && sessions.stream().noneMatch(ClientSession::running)) {
+        if (silent
+                && !quiet
+                && sessions.stream().noneMatch(session -> session.status().running())) {
             quiet = true;
             resting = (int) sessions.stream()
-                    .filter(session -> session.counted() && session.rests())
+                    .filter(session ->
+                            session.status().counted() && session.status().allowsSleep())
                     .count();
             tellCount();
         }
@@ -335,24 +338,24 @@ final class ServerPool implements LeaseHolder {
 
     /** A free server connection for a session that is not waiting; null if there is none, or others wait. */
     @Nullable
-    ServerConnection take(ClientSession session) {
+    ServerConnection take(PooledSession session) {
         return lease == null || frozen() || listening() || !waiting.isEmpty() || isSlow() ? null : pick(session);
     }
 
     /** One that has the settings already, or the one used last; none in which others have left what the session would notice. */
-    private @Nullable ServerConnection pick(ClientSession session) {
+    private @Nullable ServerConnection pick(PooledSession session) {
         ServerConnection last = idle.peekLast();
-        if (last == null || isLike(last, session)) {
+        if (last == null || session.status().matches(last)) {
             return idle.pollLast();
         }
         ServerConnection best = null;
         for (Iterator<ServerConnection> candidates = idle.descendingIterator(); candidates.hasNext(); ) {
             ServerConnection candidate = candidates.next();
-            if (isLike(candidate, session)) {
+            if (session.status().matches(candidate)) {
                 candidates.remove();
                 return candidate;
             }
-            best = best == null && session.carried().suits(candidate.state()) ? candidate : best;
+            best = best == null && session.status().canUse(candidate) ? candidate : best;
         }
         if (best != null) {
             idle.remove(best);
@@ -360,14 +363,9 @@ final class ServerPool implements LeaseHolder {
         return best;
     }
 
-    private static boolean isLike(ServerConnection server, ClientSession session) {
-        return session.carried().suits(server.state())
-                && server.state().settings().equals(session.carried().settings());
-    }
-
     /** The session is called when there is one for it. */
-    void enqueue(ClientSession session) {
-        if (session.listens()) {
+    void enqueue(PooledSession session) {
+        if (session.status().listens()) {
             waiting.addFirst(session);
         } else {
             waiting.add(session);
@@ -376,7 +374,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** It does not want to wait any longer. */
-    void withdraw(ClientSession session) {
+    void withdraw(PooledSession session) {
         waiting.remove(session);
     }
 
@@ -390,11 +388,12 @@ final class ServerPool implements LeaseHolder {
             return;
         }
         while (!waiting.isEmpty() && !frozen()) {
-            ClientSession head = waiting.getFirst();
-            if (!head.listens() && (listening() || (isSlow() && !head.dedicated()))) {
+            PooledSession head = waiting.getFirst();
+            if (!head.status().listens()
+                    && (listening() || (isSlow() && !head.status().dedicated()))) {
                 return;
             }
-            if (head.dedicated()) {
+            if (head.status().dedicated()) {
                 if (!connectFor(head)) {
                     return;
                 }
@@ -406,7 +405,7 @@ final class ServerPool implements LeaseHolder {
                 return;
             }
             waiting.remove(head);
-            head.lent(server);
+            head.assign(server);
         }
     }
 
@@ -423,13 +422,17 @@ final class ServerPool implements LeaseHolder {
     }
 
     private void listenAgain() {
-        sessions.stream().filter(ClientSession::listensNowhere).toList().forEach(ClientSession::listenAgain);
+        sessions.stream()
+                .filter(session -> session.status().listenPending())
+                .toList()
+                .forEach(PooledSession::listenAgain);
         updateListenPending();
     }
 
     private void updateListenPending() {
         boolean before = listenPending;
-        listenPending = relistening > 0 || sessions.stream().anyMatch(ClientSession::listenPending);
+        listenPending = relistening > 0
+                || sessions.stream().anyMatch(session -> session.status().listenPending());
         if (before && !listenPending) {
             all.others(this, ServerPool::serve);
         }
@@ -446,12 +449,15 @@ final class ServerPool implements LeaseHolder {
     }
 
     private void ask() {
-        boolean onlyIfAwake = waiting.stream().noneMatch(ClientSession::wakes);
+        boolean onlyIfAwake =
+                waiting.stream().noneMatch(session -> session.status().wakesDatabase());
         if (!asked || (askedQuietly && !onlyIfAwake)) {
             asked = true;
             askedQuietly = onlyIfAwake;
-            long waited =
-                    waiting.stream().mapToLong(ClientSession::waitedNanos).max().orElse(0);
+            long waited = waiting.stream()
+                    .mapToLong(session -> session.status().waitedNanos())
+                    .max()
+                    .orElse(0);
             gateway.registry()
                     .tell(new GatewayRegistry.Checkout(
                             databaseId,
@@ -463,7 +469,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     /** A session that keeps its connection: it is made for it, in place of a free one if need be. */
-    private boolean connectFor(ClientSession session) {
+    private boolean connectFor(PooledSession session) {
         Lease current = lease;
         if (current == null || System.nanoTime() - noConnectsBeforeNanos < 0) {
             return false;
@@ -485,12 +491,12 @@ final class ServerPool implements LeaseHolder {
             }
         }
         waiting.remove(session);
-        servers.add(ServerConnection.connect(this, current, session.parameters(), session, loop, false));
+        servers.add(ServerConnection.connect(this, current, session.status().parameters(), session, loop, false));
         return true;
     }
 
     /** As many new connections as there are sessions waiting, within the limits. */
-    private void grow(ClientSession head) {
+    private void grow(PooledSession head) {
         Lease current = lease;
         if (current == null || System.nanoTime() - noConnectsBeforeNanos < 0) {
             return;
@@ -504,11 +510,11 @@ final class ServerPool implements LeaseHolder {
             } else if (!server.connected()) {
                 connecting++;
             } else {
-                ClientSession user = server.session();
-                pinned += user != null && user.holds() ? 1 : 0;
+                PooledSession user = server.session();
+                pinned += user != null && user.status().pinned() ? 1 : 0;
             }
         }
-        boolean patient = head.waitedNanos() < limits.reserveDelay().toNanos();
+        boolean patient = head.status().waitedNanos() < limits.reserveDelay().toNanos();
         int shared = servers.size() - pinned - elsewhere;
         int share = all.share(limits.size());
         int wanted = waiting.size() - connecting;
@@ -636,11 +642,11 @@ final class ServerPool implements LeaseHolder {
             return;
         }
         noRoom = null;
-        ClientSession owner = server.owner();
+        PooledSession owner = server.owner();
         if (owner == null) {
             giveBack(server);
         } else {
-            owner.lent(server);
+            owner.assign(server);
         }
     }
 
@@ -659,8 +665,8 @@ final class ServerPool implements LeaseHolder {
             noConnectsBeforeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
             ownerWaitsAgain(server);
         } else {
-            ClientSession owner = server.owner();
-            List<ClientSession> refused = owner != null ? List.of(owner) : List.copyOf(waiting);
+            PooledSession owner = server.owner();
+            List<PooledSession> refused = owner != null ? List.of(owner) : List.copyOf(waiting);
             refused.forEach(session -> session.fail(error));
         }
     }
@@ -685,7 +691,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     private void ownerWaitsAgain(ServerConnection server) {
-        ClientSession owner = server.owner();
+        PooledSession owner = server.owner();
         if (owner != null && sessions.contains(owner)) {
             waiting.add(owner);
         }
@@ -703,7 +709,8 @@ final class ServerPool implements LeaseHolder {
                     reason);
             lease = null;
             asked = true;
-            askedQuietly = waiting.stream().noneMatch(ClientSession::wakes);
+            askedQuietly =
+                    waiting.stream().noneMatch(session -> session.status().wakesDatabase());
             gateway.registry()
                     .tell(new GatewayRegistry.ConnectFailed(databaseId, this, server.generation(), askedQuietly));
         }
@@ -720,11 +727,11 @@ final class ServerPool implements LeaseHolder {
             return;
         }
         idle.remove(server);
-        ClientSession user = server.session();
+        PooledSession user = server.session();
         server.detach();
         server.release();
         if (user != null) {
-            user.serverClosed(server);
+            user.serverLost(server, LeaseEvent.Reason.WRITER_LOST);
         }
         reportDraining();
         serve();
@@ -776,12 +783,12 @@ final class ServerPool implements LeaseHolder {
             return;
         }
         int left = all.share(MAX_AHEAD) - there;
-        for (ClientSession session : waiting) {
-            if (there > 0 && !session.dedicated()) {
+        for (PooledSession session : waiting) {
+            if (there > 0 && !session.status().dedicated()) {
                 there--;
             } else if (left > 0) {
                 left--;
-                connectAhead(expected, session.dedicated() ? session : null);
+                connectAhead(expected, session.status().dedicated() ? session : null);
             }
         }
     }
@@ -791,9 +798,9 @@ final class ServerPool implements LeaseHolder {
                 && server.lease().writer().equals(place.writer());
     }
 
-    private void connectAhead(Lease expected, @Nullable ClientSession owner) {
+    private void connectAhead(Lease expected, @Nullable PooledSession owner) {
         all.opened();
-        Map<String, String> parameters = owner == null ? login : owner.parameters();
+        Map<String, String> parameters = owner == null ? login : owner.status().parameters();
         servers.add(ServerConnection.connect(this, expected, parameters, owner, loop, true));
     }
 
@@ -833,7 +840,7 @@ final class ServerPool implements LeaseHolder {
                 ownerWaitsAgain(server);
                 drop(server);
             } else if (same && server.backend().ahead() && !server.backend().admitted()) {
-                ClientSession owner = server.owner();
+                PooledSession owner = server.owner();
                 if (owner != null) {
                     waiting.remove(owner);
                 }
@@ -871,7 +878,7 @@ final class ServerPool implements LeaseHolder {
             unfreeze();
             if (!paused) {
                 serve();
-                List.copyOf(sessions).forEach(ClientSession::resume);
+                List.copyOf(sessions).forEach(PooledSession::resume);
             }
         }
     }
@@ -900,7 +907,9 @@ final class ServerPool implements LeaseHolder {
                         Optional.ofNullable(lease),
                         paused,
                         freeze.isPresent(),
-                        sessions.stream().map(ClientSession::look).toList(),
+                        sessions.stream()
+                                .map(session -> session.status().look())
+                                .toList(),
                         servers.stream().map(ServerConnection::look).toList(),
                         traffic.total().transactions(),
                         traffic.total().received(),
@@ -945,7 +954,7 @@ final class ServerPool implements LeaseHolder {
         paused = false;
         if (!frozen()) {
             serve();
-            List.copyOf(sessions).forEach(ClientSession::resume);
+            List.copyOf(sessions).forEach(PooledSession::resume);
         }
     }
 
@@ -956,7 +965,7 @@ final class ServerPool implements LeaseHolder {
      */
     CompletionStage<Boolean> kill() {
         return onLoop(() -> {
-            List.copyOf(sessions).forEach(ClientSession::shutdown);
+            List.copyOf(sessions).forEach(PooledSession::shutdown);
             List.copyOf(idle).forEach(this::drop);
         });
     }
@@ -981,23 +990,23 @@ final class ServerPool implements LeaseHolder {
         }
         int running = 0;
         int pinned = 0;
-        List<ClientSession> listeners = new ArrayList<>();
+        List<PooledSession> listeners = new ArrayList<>();
         for (ServerConnection server : servers) {
-            ClientSession user = server.session();
-            if (user != null && user.running()) {
+            PooledSession user = server.session();
+            if (user != null && user.status().running()) {
                 running++;
-            } else if (user != null && user.blocksSwitchover()) {
+            } else if (user != null && user.status().blocksSwitchover()) {
                 pinned++;
             } else if (user != null
                     && freeze.isPresent()
-                    && !user.hasHeard(freeze.get().freeze())) {
+                    && user.status().needsNotificationFlush(freeze.get().freeze())) {
                 listeners.add(user);
             }
         }
         if (running + pinned == 0 && !listeners.isEmpty()) {
             // All that was notified has been committed: it is on its way to who listens, before the writer goes.
             int number = freeze.orElseThrow().freeze();
-            listeners.forEach(listener -> listener.hear(number));
+            listeners.forEach(listener -> listener.flushNotifications(number));
             running = listeners.size();
         }
         if (running + pinned == 0) {
@@ -1042,12 +1051,12 @@ final class ServerPool implements LeaseHolder {
             if (server.generation() > generation) {
                 continue;
             }
-            ClientSession user = server.session();
+            PooledSession user = server.session();
             remove(server);
             idle.remove(server);
             server.detach();
             if (user != null) {
-                user.writerLost(server, reason);
+                user.serverLost(server, reason);
                 server.backend().terminate();
             } else {
                 ownerWaitsAgain(server);
@@ -1057,7 +1066,7 @@ final class ServerPool implements LeaseHolder {
         }
         updateListenPending();
         if (reason == LeaseEvent.Reason.DELETED) {
-            List.copyOf(sessions).forEach(ClientSession::databaseGone);
+            List.copyOf(sessions).forEach(PooledSession::databaseDeleted);
         }
         if (ours && !asked) {
             serve();
@@ -1071,8 +1080,8 @@ final class ServerPool implements LeaseHolder {
         int late = lease == null || frozen()
                 ? 0
                 : (int) waiting.stream()
-                        .takeWhile(session ->
-                                session.waitedNanos() > limits.reserveDelay().toNanos())
+                        .takeWhile(session -> session.status().waitedNanos()
+                                > limits.reserveDelay().toNanos())
                         .count();
         if (late != queued) {
             queued = late;
@@ -1087,7 +1096,7 @@ final class ServerPool implements LeaseHolder {
         }
         long forgotten = servers.stream()
                 .map(ServerConnection::session)
-                .filter(user -> user != null && user.idleInTransaction())
+                .filter(user -> user != null && user.status().idleInTransaction())
                 .count();
         return new SqlError(
                 "53300",
@@ -1113,9 +1122,11 @@ final class ServerPool implements LeaseHolder {
                 : frozen() ? limits.freezeTimeout() : limits.checkoutTimeout();
         boolean open = lease != null && !frozen();
         closedNanos = open ? closedNanos : now;
-        List<ClientSession> late = new ArrayList<>();
-        for (ClientSession session : waiting) {
-            long waited = open ? Math.min(session.waitedNanos(), now - closedNanos) : session.waitedNanos();
+        List<PooledSession> late = new ArrayList<>();
+        for (PooledSession session : waiting) {
+            long waited = open
+                    ? Math.min(session.status().waitedNanos(), now - closedNanos)
+                    : session.status().waitedNanos();
             if (waited >= limit.toNanos()) {
                 late.add(session);
             } else if (waited >= notice.toNanos()) {
@@ -1137,7 +1148,7 @@ final class ServerPool implements LeaseHolder {
         Duration longestIdle = gateway.settings().times().idleTransaction();
         if (!longestIdle.isZero()) {
             List.copyOf(servers).forEach(server -> {
-                ClientSession user = server.session();
+                PooledSession user = server.session();
                 if (user != null) {
                     user.endIfIdleInTransaction(now, longestIdle);
                 }

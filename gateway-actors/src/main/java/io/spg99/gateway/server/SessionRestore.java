@@ -6,23 +6,26 @@ import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs what is missing in a server connection: in as few queries as can be, and if one of them fails step by step, so that one
- * that is refused spoils no other.
+ * Restores a client's session on a server connection. The steps run in as few queries as possible. If a query fails,
+ * they run again one by one, so that a refused step does not undo the others.
  */
 final class SessionRestore {
 
-    /** What could not be done, and why. */
+    /** A step that PostgreSQL has refused, with its error. */
     record Refusal(Step step, SqlError error) {}
 
-    /** Said of a step that was done by the query that failed behind it: there is a statement of that name, or none any more. */
+    static final Step DISCARD_SEQUENCES = new Step(Step.Kind.OTHER, "", "DISCARD SEQUENCES");
+
+    /** The errors of a PREPARE or DEALLOCATE that had already taken effect in the query that failed. */
     private static final Set<String> DONE_BEFORE = Set.of("42P05", "26000");
 
-    /** Nothing that is put up may fail because the tenant's own limit is a matter of microseconds. */
+    /** No step may fail because the client has set a very short timeout. */
     private static final String WITHOUT_LIMIT = "SET statement_timeout = 0";
 
     private static final String LIMIT = "statement_timeout";
@@ -31,7 +34,7 @@ final class SessionRestore {
     private static final int TRIES = 5;
 
     private final ServerConnection on;
-    /** Sets the limit as the session has it. */
+    /** Sets statement_timeout back to the session's value. */
     private final Step limit;
 
     private final Consumer<List<Refusal>> whenDone;
@@ -43,7 +46,34 @@ final class SessionRestore {
         this.whenDone = whenDone;
     }
 
-    /** @param whenDone told what was refused; never called if the connection is lost */
+    /**
+     * The steps that the connection lacks, in the order in which they must run.
+     *
+     * @param afterAnother  a different session has used the connection last
+     * @param sequencesRead see {@link SharedSessionData#sequencesRead}
+     */
+    static List<Step> missingSteps(
+            ServerConnection on, CarriedSession session, boolean afterAnother, boolean sequencesRead) {
+        boolean reports = on.state().reports();
+        List<Step> missing =
+                afterAnother && !reports ? session.missingBehindOthers(on.state()) : session.missingOn(on.state());
+        if (!sequencesRead || on.ownSequences() || reports) {
+            return missing;
+        }
+        List<Step> all = new ArrayList<>(missing);
+        all.addFirst(DISCARD_SEQUENCES);
+        return all;
+    }
+
+    /** The error with which the session's role was refused, if it was. */
+    static Optional<SqlError> roleError(List<Refusal> refusals) {
+        return refusals.stream()
+                .filter(refusal -> refusal.step().kind() == Step.Kind.ROLE)
+                .map(Refusal::error)
+                .findFirst();
+    }
+
+    /** @param whenDone receives the refused steps; it is never called if the connection is lost */
     static void run(ServerConnection on, CarriedSession session, List<Step> steps, Consumer<List<Refusal>> whenDone) {
         new SessionRestore(on, session.restored(LIMIT), whenDone).together(steps);
     }

@@ -60,6 +60,8 @@ final class SessionState {
 
     private Phase phase = Phase.JOINING;
     private @Nullable ServerConnection server;
+    /** When the last wait for a server connection began. A new session's first wait includes the time of joining. */
+    private long waitingSinceNanos = System.nanoTime();
 
     Phase phase() {
         return phase;
@@ -69,12 +71,29 @@ final class SessionState {
         return phase == expected;
     }
 
+    /** Whether the session is still in this phase on this connection, so that an answer from there is still wanted. */
+    boolean is(Phase expected, ServerConnection on) {
+        return phase == expected && server == on;
+    }
+
+    /** Whether the client's requests must wait for the pool, or for a query of the Gateway. */
+    boolean holdsRequests() {
+        return phase == Phase.WAITING || phase == Phase.RESTORING || phase == Phase.INSPECTING;
+    }
+
     /** @throws IllegalStateException if the table has no such transition, which is a bug in the Gateway */
     void become(Phase next) {
         if (next != phase && !phase.mayBecome(next)) {
             throw new IllegalStateException("cannot change the phase of a session: from=" + phase + " to=" + next);
         }
+        if (next == Phase.WAITING && phase != Phase.JOINING) {
+            waitingSinceNanos = System.nanoTime();
+        }
         phase = next;
+    }
+
+    long waitedNanos() {
+        return System.nanoTime() - waitingSinceNanos;
     }
 
     @Nullable

@@ -1,0 +1,56 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.wire.SqlError;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * A client session as its pool sees it. The pool reads the session's {@link SessionStatus}, and acts on the session
+ * only through these methods. All calls are made on the pool's event loop.
+ */
+interface PooledSession {
+
+    SessionStatus status();
+
+    // ---- while it waits
+
+    /** Gives the session a server connection. A session that no longer waits gives it back. */
+    void assign(ServerConnection server);
+
+    /** Tells the client why it waits, once for each wait. */
+    void noticeWaiting(String reason);
+
+    /** The database has refused the lease. This ends the session, unless it only waits to listen. */
+    void refused(SqlError error);
+
+    // ---- when the database changes
+
+    /** A freeze or a pause has ended, so held requests may go on. */
+    void resume();
+
+    /** A writer is available again. An idle session that has LISTEN channels asks for a server connection. */
+    void listenAgain();
+
+    /** Delivers all committed notifications to the client before this freeze may count as drained. */
+    void flushNotifications(int freeze);
+
+    /** Defaults of the role or database have changed. An open session keeps the values that it began with. */
+    void keepDefaults(Map<String, String> replaced);
+
+    /** The pool has removed this server connection, because its backend closed or its writer is gone. */
+    void serverLost(ServerConnection server, LeaseEvent.Reason reason);
+
+    // ---- ending it
+
+    /** Ends the session with this error. */
+    void fail(SqlError error);
+
+    /** Called at every tick. The idle time counts from the first call that finds the session idle. */
+    void endIfIdleInTransaction(long nowNanos, Duration limit);
+
+    void databaseDeleted();
+
+    /** Ends the session because the Gateway stops, or an administrator has asked for it. */
+    void shutdown();
+}

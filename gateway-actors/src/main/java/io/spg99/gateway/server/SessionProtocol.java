@@ -1,0 +1,201 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.session.CarriedSession;
+import io.spg99.gateway.session.PinReason;
+import io.spg99.gateway.session.SessionReport;
+import io.spg99.gateway.wire.BackendStream;
+import io.spg99.gateway.wire.Effects;
+import io.spg99.gateway.wire.InternalQuery;
+import io.spg99.gateway.wire.Protocol;
+import io.spg99.gateway.wire.RequestTracker;
+import io.spg99.gateway.wire.ResponseQueue;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Follows the conversation between one client and the server connections that it gets, in both directions. It knows
+ * what is in flight, whether the transaction is over, and what pins the session to its connection.
+ */
+final class SessionProtocol implements BackendStream.Listener {
+
+    private static final Set<PinReason> ONLY_LISTEN = EnumSet.of(PinReason.LISTEN);
+
+    private final boolean dedicated;
+    private final CarriedSession carried;
+    private final SessionState state;
+    private final ClientOutput output;
+
+    private final ResponseQueue responses = new ResponseQueue();
+    private final RequestTracker tracker = new RequestTracker(responses);
+    private final BackendStream answers = new BackendStream(tracker, responses, this);
+    private final ClientRequests requests;
+    private final TransactionEffects effects;
+
+    SessionProtocol(
+            SharedSessionData shared,
+            int preparedPerServer,
+            boolean dedicated,
+            CarriedSession carried,
+            SessionState state,
+            ClientOutput output) {
+        this.dedicated = dedicated;
+        this.carried = carried;
+        this.state = state;
+        this.output = output;
+        requests = new ClientRequests(shared, preparedPerServer, carried, dedicated, tracker, responses, answers);
+        effects = requests.effects();
+    }
+
+    /** The direction from the client to the server. */
+    ClientRequests requests() {
+        return requests;
+    }
+
+    /** The direction from the server to the client. */
+    BackendStream answers() {
+        return answers;
+    }
+
+    /** Releases buffers and shared statements when the session ends. */
+    void release() {
+        answers.release();
+        requests.statements().release();
+    }
+
+    // ---- what is in flight
+
+    boolean inFlight() {
+        return responses.inFlight();
+    }
+
+    /** Whether every request is answered, and neither direction is in the middle of a message. */
+    boolean drained() {
+        return requests.allAnswered() && answers.atBoundary();
+    }
+
+    boolean transactionOver() {
+        return answers.status() == Protocol.STATUS_IDLE && drained();
+    }
+
+    boolean idleInTransaction() {
+        return answers.status() != Protocol.STATUS_IDLE && drained();
+    }
+
+    /** Whether the backend works on a request that needs nothing more from the client. */
+    boolean backendBusy() {
+        return !requests.midMessage() && responses.backendBusy();
+    }
+
+    boolean mayCommit() {
+        return tracker.mayCommit();
+    }
+
+    /**
+     * Whether the client can be sent a final error. It cannot in the middle of a message, and it needs none after its
+     * own Terminate or a FATAL of the backend.
+     */
+    boolean takesFinalError() {
+        return !tracker.terminated()
+                && answers.verdict() != BackendStream.Verdict.FATAL_PASSED
+                && !answers.midMessage();
+    }
+
+    // ---- what a transaction leaves behind
+
+    /**
+     * Pins the session for what its transaction is known to have left behind.
+     *
+     * @return whether PostgreSQL must be asked for the rest; {@link #inspected} takes the answer
+     */
+    boolean endTransaction(ServerConnection server) {
+        if (effects.any(Effects.LOAD)) {
+            carried.keep(PinReason.LOAD);
+        }
+        if (effects.any(Effects.HIDDEN)) {
+            carried.keep(PinReason.HIDDEN);
+        }
+        if (effects.readsSequences()) {
+            carried.keep(PinReason.SEQUENCE);
+        }
+        if (carried.transactionEnded(server.state()) == CarriedSession.Next.ASK) {
+            return true;
+        }
+        effects.transactionEnded();
+        return false;
+    }
+
+    void inspected(ServerConnection server, InternalQuery.Result result) {
+        carried.answered(
+                server.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
+        if (effects.namesLost()) {
+            carried.keep(PinReason.HIDDEN);
+        }
+        effects.transactionEnded();
+    }
+
+    /**
+     * Forgets the last transaction, because its server connection is gone.
+     *
+     * @return whether nothing was lost with the connection, as far as the transaction's text tells
+     */
+    boolean forgetTransaction() {
+        boolean unchanged = !effects.any(Effects.CHANGED) && carried.held().isEmpty();
+        effects.transactionEnded();
+        return unchanged;
+    }
+
+    /** Pins the session while it has a statement that cannot be prepared on another connection. */
+    void updateStatementPin() {
+        if (requests.statements().pinsSession()) {
+            carried.hold(PinReason.STATEMENT, true);
+        } else if (!carried.hasPrepared()) {
+            carried.hold(PinReason.STATEMENT, false);
+        }
+    }
+
+    boolean pinnedOnlyByListen() {
+        return carried.held().equals(ONLY_LISTEN);
+    }
+
+    /** Whether the session does nothing but listen, which it can also do on another server connection. */
+    boolean isIdleListener() {
+        return pinnedOnlyByListen()
+                && requests.allAnswered()
+                && answers.status() == Protocol.STATUS_IDLE
+                && !answers.midMessage();
+    }
+
+    // ---- what the backend says
+
+    @Override
+    public boolean parameter(String name, String value) {
+        ServerConnection server = state.server();
+        boolean forClient = server == null || server.parameter(name, value);
+        if (server != null && !dedicated) {
+            output.parametersForwarded(server.reported());
+        }
+        return forClient;
+    }
+
+    @Override
+    public void statementsGone() {
+        ServerConnection server = state.server();
+        if (server != null && !dedicated) {
+            server.forgetStatements(requests.statements().allDeallocated());
+            carried.statementsGone();
+        }
+    }
+
+    @Override
+    public boolean outlivesBackend() {
+        // The session can go on only if all that it leaves in the backend is known: nothing, or its LISTEN channels.
+        int unknown = carried.held().isEmpty() ? Effects.CHANGED | Effects.LOAD | Effects.HIDDEN : ~0;
+        return !dedicated
+                && !carried.lasts()
+                && !effects.any(unknown)
+                && !effects.readsSequences()
+                && !requests.statements().pinsSession()
+                && (carried.held().isEmpty() || isIdleListener());
+    }
+}

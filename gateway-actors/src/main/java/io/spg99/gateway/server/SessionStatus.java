@@ -1,0 +1,192 @@
+package io.spg99.gateway.server;
+
+import io.netty.handler.ssl.SslHandler;
+import io.spg99.gateway.console.PoolLook;
+import io.spg99.gateway.server.SessionState.Phase;
+import io.spg99.gateway.session.CarriedSession;
+import io.spg99.gateway.session.PinReason;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Set;
+
+/** A read-only view of a client session, from which the pool, the admin console and the session itself decide. */
+final class SessionStatus {
+
+    /** Connections of these applications are no sign that the database is in use. */
+    private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
+
+    private final ClientConnection connection;
+    private final Map<String, String> parameters;
+    private final boolean dedicated;
+    private final boolean counted;
+
+    private final CarriedSession carried;
+    private final SessionState state;
+    private final ClientInput input;
+    private final ClientOutput output;
+    private final SessionProtocol protocol;
+    private final ListenState listen;
+
+    SessionStatus(
+            ClientConnection connection,
+            Map<String, String> parameters,
+            boolean dedicated,
+            CarriedSession carried,
+            SessionState state,
+            ClientInput input,
+            ClientOutput output,
+            SessionProtocol protocol,
+            ListenState listen) {
+        this.connection = connection;
+        this.parameters = parameters;
+        this.dedicated = dedicated;
+        this.carried = carried;
+        this.state = state;
+        this.input = input;
+        this.output = output;
+        this.protocol = protocol;
+        this.listen = listen;
+        counted = !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
+    }
+
+    // ---- fixed at the login
+
+    String id() {
+        return connection.id;
+    }
+
+    /** The startup packet, as a dedicated backend gets it. */
+    Map<String, String> parameters() {
+        return parameters;
+    }
+
+    /** Session mode: the session has a server connection of its own for as long as it lasts. */
+    boolean dedicated() {
+        return dedicated;
+    }
+
+    /** Whether the session counts as activity of the database. */
+    boolean counted() {
+        return counted;
+    }
+
+    // ---- server connections
+
+    /** Whether the session would notice nothing that other sessions have left in this connection. */
+    boolean canUse(ServerConnection server) {
+        return carried.suits(server.state());
+    }
+
+    /** Whether the session can use this connection without changing a setting. */
+    boolean matches(ServerConnection server) {
+        return canUse(server) && server.state().settings().equals(carried.settings());
+    }
+
+    /** Whether the session keeps its server connection between transactions. */
+    boolean pinned() {
+        return dedicated || !carried.held().isEmpty();
+    }
+
+    long waitedNanos() {
+        return state.waitedNanos();
+    }
+
+    // ---- what it is doing
+
+    /** Whether a transaction, or a request of the Gateway, is in progress on the session's server connection. */
+    boolean running() {
+        return switch (state.phase()) {
+            case RESTORING, INSPECTING, ABANDONED -> true;
+            case ACTIVE -> listen.flushing() || !protocol.transactionOver();
+            case JOINING, IDLE, WAITING, CLOSED -> false;
+        };
+    }
+
+    boolean idleInTransaction() {
+        return state.is(Phase.ACTIVE) && input.isEmpty() && protocol.idleInTransaction();
+    }
+
+    boolean betweenTransactions() {
+        return input.isEmpty() && (state.is(Phase.IDLE) || (state.is(Phase.ACTIVE) && protocol.transactionOver()));
+    }
+
+    /** Whether the client has sent a request that no server connection has seen. */
+    boolean hasQueuedRequest() {
+        boolean unseen = switch (state.phase()) {
+            case WAITING, RESTORING, INSPECTING -> true;
+            case ACTIVE -> protocol.transactionOver();
+            case JOINING, IDLE, ABANDONED, CLOSED -> false;
+        };
+        return unseen && !input.skipping() && input.isReadable();
+    }
+
+    /** Whether the session cannot move to another writer now. */
+    boolean blocksSwitchover() {
+        return !protocol.isIdleListener();
+    }
+
+    // ---- sleep of the database
+
+    /** Whether the session asks for nothing, and would lose nothing if the database went to sleep. */
+    boolean allowsSleep() {
+        return !dedicated
+                && !running()
+                && !state.is(Phase.WAITING)
+                && !state.is(Phase.JOINING)
+                && (carried.held().isEmpty() || protocol.pinnedOnlyByListen());
+    }
+
+    /** Whether a sleeping database must wake for this session. A listener is no reason, as no client could notify it. */
+    boolean wakesDatabase() {
+        return counted && !onlyWantsToListen();
+    }
+
+    boolean onlyWantsToListen() {
+        return output.loginCompleted() && input.isEmpty() && protocol.pinnedOnlyByListen();
+    }
+
+    // ---- LISTEN
+
+    boolean listens() {
+        return carried.listens();
+    }
+
+    /** Whether the session has LISTEN channels but no server connection, and so would miss a notification. */
+    boolean listenPending() {
+        return state.server() == null && carried.listens();
+    }
+
+    /** Whether notifications that were committed before this freeze may still be undelivered. */
+    boolean needsNotificationFlush(int freeze) {
+        return carried.listens() && !listen.hasFlushed(freeze);
+    }
+
+    // ---- the admin console
+
+    PoolLook.Client look() {
+        ServerConnection server = state.server();
+        PoolLook.State shown = switch (state.phase()) {
+            case JOINING -> PoolLook.State.LOGIN;
+            case WAITING -> PoolLook.State.WAITING;
+            case RESTORING, INSPECTING, ABANDONED -> PoolLook.State.ACTIVE;
+            case ACTIVE -> protocol.transactionOver() ? PoolLook.State.IDLE : PoolLook.State.ACTIVE;
+            case IDLE, CLOSED -> PoolLook.State.IDLE;
+        };
+        InetSocketAddress from = connection.channel.remoteAddress() instanceof InetSocketAddress address
+                ? address
+                : InetSocketAddress.createUnresolved("", 0);
+        SslHandler tls = connection.channel.pipeline().get(SslHandler.class);
+        return new PoolLook.Client(
+                connection.id,
+                shown,
+                from.getHostString(),
+                from.getPort(),
+                connection.began,
+                shown == PoolLook.State.WAITING ? waitedNanos() / 1000 : 0,
+                server != null && server.connected() ? server.key().processId() : 0,
+                tls == null ? "" : tls.engine().getSession().getProtocol(),
+                parameters.getOrDefault("application_name", ""),
+                dedicated,
+                carried.held().stream().map(PinReason::label).toList());
+    }
+}

@@ -54,6 +54,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final GatewayContext gateway;
     private final Channel client;
     private final ServerPool pool;
+    private final ConnectionDispatcher dispatcher;
     private final SharedSessionData shared;
     private final boolean dedicated;
     /** Identifies this session to the server connections that it has used. */
@@ -85,6 +86,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         this.dedicated = dedicated;
         gateway = connection.gateway;
         client = connection.channel;
+        dispatcher = pool.dispatcher();
         shared = pool.sharedData();
         carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned);
         number = gateway.ids().incrementAndGet();
@@ -92,7 +94,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         output = new ClientOutput(connection);
         int preparedPerServer = gateway.settings().pool().preparedPerServer();
         protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, state, output);
-        listen = new ListenState(pool);
+        listen = new ListenState(pool.freeze(), dispatcher.listenRestore());
         status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
         key = Optional.of(gateway.cancelKeys().register(this));
     }
@@ -150,7 +152,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     /** @return whether the session has a server connection that is ready for its request */
     private boolean borrow() {
-        ServerConnection free = pool.take(this);
+        ServerConnection free = dispatcher.take(this);
         if (free == null) {
             waitForServer();
         } else {
@@ -162,7 +164,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private void waitForServer() {
         state.become(Phase.WAITING);
         output.waitBegins();
-        pool.enqueue(this);
+        dispatcher.enqueue(this);
     }
 
     @Override
@@ -180,7 +182,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void refused(SqlError error) {
         if (state.is(Phase.WAITING) && status.onlyWantsToListen()) {
-            pool.withdraw(this);
+            dispatcher.withdraw(this);
             state.become(Phase.IDLE);
         } else {
             fail(error);
@@ -190,7 +192,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void assign(ServerConnection server) {
         if (!state.is(Phase.WAITING)) {
-            pool.giveBack(server);
+            dispatcher.giveBack(server);
             return;
         }
         pool.traffic().waitedForServer(state.waitedNanos());
@@ -301,7 +303,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return;
         }
         pool.traffic().receivedFromClient(bytes.readableBytes());
-        pool.markActive();
+        pool.activity().markActive();
         input.append(bytes);
         proceed();
     }
@@ -338,7 +340,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return false;
         }
         // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
-        boolean frozen = state.is(Phase.ACTIVE) && pool.frozen() && !status.running() && !status.blocksSwitchover();
+        boolean frozen = state.is(Phase.ACTIVE)
+                && pool.freeze().holdsTransactions()
+                && !status.running()
+                && !status.blocksSwitchover();
         return !frozen && !protocol.requests().blocked() && !listen.flushing();
     }
 
@@ -497,7 +502,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.detach();
             state.become(Phase.IDLE);
             server.backend().setReading(true);
-            pool.giveBack(server);
+            dispatcher.giveBack(server);
         } else if (!server.state().settings().equals(carried.settings())
                 && !carried.held().contains(PinReason.NOT_UNDERSTOOD)) {
             // A RESET went back to the server's default, not to the value in this client's startup packet.
@@ -506,7 +511,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
                 restore(server, missing);
             }
         }
-        pool.reportDraining();
+        pool.freeze().reportDraining();
     }
 
     // ---- cancel
@@ -528,7 +533,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         } else if (output.loginCompleted() && status.hasQueuedRequest()) {
             // A listener stays in the queue, because it still needs a connection to listen on.
             if (state.is(Phase.WAITING) && carried.held().isEmpty()) {
-                pool.withdraw(this);
+                dispatcher.withdraw(this);
                 state.become(Phase.IDLE);
             }
             refuseQueued(CANCELED_STATEMENT);
@@ -550,7 +555,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private void discard(ServerConnection server) {
         state.detach();
-        pool.cut(server);
+        dispatcher.cut(server);
     }
 
     /** The backend has ended between two transactions, and the session can go on with another one. */
@@ -713,14 +718,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         boolean reusable =
                 !dedicated && transactionOver && !carried.lasts(PinReason.LOAD) && !carried.lasts(PinReason.HIDDEN);
         if (reusable && before == Phase.ACTIVE && carried.held().isEmpty()) {
-            pool.giveBack(server);
+            dispatcher.giveBack(server);
         } else if (reusable && (before == Phase.ACTIVE || before == Phase.ABANDONED)) {
-            pool.clean(server);
+            dispatcher.clean(server);
         } else if (protocol.requests().allAnswered()) {
-            pool.drop(server);
-            pool.serve();
+            dispatcher.drop(server);
         } else {
-            pool.cut(server);
+            dispatcher.cut(server);
         }
     }
 }

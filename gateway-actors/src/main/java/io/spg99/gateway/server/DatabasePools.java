@@ -121,7 +121,7 @@ final class DatabasePools {
         Optional<ServerPool> richest = pools.stream()
                 .filter(pool -> pool.connections() > wanting.connections() + 1)
                 .max(Comparator.comparingInt(ServerPool::connections));
-        richest.ifPresent(pool -> pool.loop().execute(() -> pool.giveUpFor(wanting)));
+        richest.ifPresent(pool -> pool.loop().execute(() -> pool.dispatcher().makeRoomFor(wanting)));
         return richest.isPresent();
     }
 
@@ -140,7 +140,7 @@ final class DatabasePools {
     boolean othersHaveListenPending(ServerPool asking) {
         // Asked for each transaction.
         for (ServerPool pool : pools) {
-            if (pool != asking && pool.listenPending()) {
+            if (pool != asking && pool.dispatcher().listenRestore().listenPending()) {
                 return true;
             }
         }
@@ -151,7 +151,8 @@ final class DatabasePools {
 
     /** As if they were one; empty if none is left. */
     CompletionStage<Optional<PoolLook>> look() {
-        return each(ServerPool::look).thenApply(looks -> looks.stream().reduce(PoolLook::plus));
+        return each(pool -> pool.admin().look())
+                .thenApply(looks -> looks.stream().reduce(PoolLook::plus));
     }
 
     /** For pools that begin now. */
@@ -166,7 +167,7 @@ final class DatabasePools {
      */
     CompletionStage<Boolean> pause(Duration limit) {
         paused = true;
-        return each(pool -> pool.pause(limit)).thenCompose(quiet -> {
+        return each(pool -> pool.admin().pause(limit)).thenCompose(quiet -> {
             boolean done = quiet.stream().allMatch(Boolean::booleanValue);
             return done ? CompletableFuture.completedFuture(true) : unpause().thenApply(unpaused -> false);
         });
@@ -175,7 +176,7 @@ final class DatabasePools {
     /** @return true once it is done */
     CompletionStage<Boolean> unpause() {
         paused = false;
-        return each(ServerPool::unpause).thenApply(done -> true);
+        return each(pool -> pool.admin().unpause()).thenApply(done -> true);
     }
 
     /**
@@ -184,7 +185,7 @@ final class DatabasePools {
      * @return true once it is done
      */
     CompletionStage<Boolean> kill() {
-        return each(ServerPool::kill).thenApply(done -> true);
+        return each(pool -> pool.admin().kill()).thenApply(done -> true);
     }
 
     /**
@@ -193,7 +194,7 @@ final class DatabasePools {
      * @return true once it is done
      */
     CompletionStage<Boolean> reconnect() {
-        return each(ServerPool::reconnect).thenApply(done -> true);
+        return each(pool -> pool.admin().reconnect()).thenApply(done -> true);
     }
 
     private <T> CompletionStage<List<T>> each(Function<ServerPool, CompletionStage<T>> call) {

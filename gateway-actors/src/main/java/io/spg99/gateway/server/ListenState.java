@@ -6,7 +6,8 @@ package io.spg99.gateway.server;
  */
 final class ListenState {
 
-    private final ServerPool pool;
+    private final PoolFreeze poolFreeze;
+    private final ListenRestore poolRestore;
 
     /** The last freeze before which all notifications were delivered. */
     private int flushedFreeze;
@@ -15,8 +16,9 @@ final class ListenState {
     /** The pool waits for this session to listen again. */
     private boolean restoring;
 
-    ListenState(ServerPool pool) {
-        this.pool = pool;
+    ListenState(PoolFreeze poolFreeze, ListenRestore poolRestore) {
+        this.poolFreeze = poolFreeze;
+        this.poolRestore = poolRestore;
     }
 
     boolean flushing() {
@@ -36,7 +38,7 @@ final class ListenState {
         server.run("", result -> {
             flushing = false;
             flushedFreeze = freeze;
-            pool.reportDraining();
+            poolFreeze.reportDraining();
             whenFlushed.run();
         });
     }
@@ -54,14 +56,14 @@ final class ListenState {
     void beginRestore() {
         if (!restoring) {
             restoring = true;
-            pool.beginsToListen();
+            poolRestore.restoreBegins();
         }
     }
 
     void endRestore() {
         if (restoring) {
             restoring = false;
-            pool.listensAgain();
+            poolRestore.restoreEnds();
         }
     }
 }

@@ -2,7 +2,6 @@ package io.spg99.gateway.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.EventLoop;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.WriterLocation;
@@ -31,6 +30,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerConnection implements BackendConnection.Listener {
 
+    /** Is told what happens to the connection, apart from the traffic of a session. */
+    interface Listener {
+        void connected(ServerConnection server);
+
+        void loginRefused(ServerConnection server, SqlError error);
+
+        void connectFailed(ServerConnection server, String reason);
+
+        /** A cancel request has reached the backend, or has failed. */
+        void cancelDelivered(ServerConnection server);
+
+        /**
+         * ALTER ROLE or ALTER DATABASE ... SET has run.
+         *
+         * @param replaced the defaults as they were before
+         */
+        void defaultsChanged(Map<String, String> replaced);
+
+        /** The backend has sent something while the connection was free. */
+        void unexpectedOutput(ServerConnection server);
+
+        void closed(ServerConnection server);
+    }
+
     /** Takes the backend's output while a session uses the connection. */
     interface Receiver {
         /** The receiver releases the buffer. */
@@ -46,7 +69,8 @@ final class ServerConnection implements BackendConnection.Listener {
 
     private static final String STANDBY = "in_hot_standby";
 
-    private final ServerPool pool;
+    private final PoolContext pool;
+    private final Listener listener;
     /** The dedicated session that this connection was opened for and ends with; null for a shared connection. */
     private final @Nullable PooledSession owner;
 
@@ -81,8 +105,9 @@ final class ServerConnection implements BackendConnection.Listener {
     /** The values of currval and lastval in the backend belong to the current session. */
     private boolean ownSequences;
 
-    private ServerConnection(ServerPool pool, @Nullable PooledSession owner) {
+    private ServerConnection(PoolContext pool, Listener listener, @Nullable PooledSession owner) {
         this.pool = pool;
+        this.listener = listener;
         this.owner = owner;
     }
 
@@ -92,16 +117,16 @@ final class ServerConnection implements BackendConnection.Listener {
      * @param ahead the lease is expected but not granted yet
      */
     static ServerConnection connect(
-            ServerPool pool,
+            PoolContext pool,
+            Listener listener,
             Lease lease,
             Map<String, String> parameters,
             @Nullable PooledSession owner,
-            EventLoop loop,
             boolean ahead) {
-        ServerConnection server = new ServerConnection(pool, owner);
+        ServerConnection server = new ServerConnection(pool, listener, owner);
         server.backend = ahead
-                ? BackendConnection.connectAhead(pool.gateway(), lease, parameters, loop, server)
-                : BackendConnection.connect(pool.gateway(), lease, parameters, loop, server);
+                ? BackendConnection.connectAhead(pool.gateway(), lease, parameters, pool.loop(), server)
+                : BackendConnection.connect(pool.gateway(), lease, parameters, pool.loop(), server);
         return server;
     }
 
@@ -119,6 +144,16 @@ final class ServerConnection implements BackendConnection.Listener {
 
     int generation() {
         return lease().generation();
+    }
+
+    /** Whether it is connected to the writer of this lease. */
+    boolean isAt(Lease other) {
+        return generation() == other.generation() && lease().writer().equals(other.writer());
+    }
+
+    /** Whether it was opened ahead of a lease that has not been granted yet. */
+    boolean awaitsLease() {
+        return backend().ahead() && !backend().admitted();
     }
 
     BackendLogin.LoggedIn key() {
@@ -279,7 +314,7 @@ final class ServerConnection implements BackendConnection.Listener {
         return BackendCancel.send(pool.gateway(), lease(), key(), pool.loop()).thenApply(sent -> {
             pool.loop().execute(() -> {
                 cancels--;
-                pool.cancelled(this);
+                listener.cancelDelivered(this);
             });
             return sent;
         });
@@ -298,16 +333,16 @@ final class ServerConnection implements BackendConnection.Listener {
         if (value.equals(reported.get(name))) {
             return !name.equals(STANDBY);
         }
-        reported = pool.sharedData().values().with(reported, name, value);
+        reported = pool.shared().values().with(reported, name, value);
         return true;
     }
 
     private void onReport(String text) {
         Optional<BackendReport> before = state.report();
         BackendReport.parse(text).ifPresent(next -> {
-            state.reported(next, pool.sharedData().values().only(next.settings()));
+            state.reported(next, pool.shared().values().only(next.settings()));
             if (before.isPresent() && before.get().defaults() != next.defaults()) {
-                pool.defaultsChanged(next.replaced());
+                listener.defaultsChanged(next.replaced());
             }
         });
     }
@@ -320,24 +355,24 @@ final class ServerConnection implements BackendConnection.Listener {
         Map<String, String> parameters = BackendLogin.parameters(forClient);
         // The server may have been a standby at the login, but it is the writer by the time it is used.
         parameters.replace(STANDBY, "off");
-        reported = pool.sharedData().values().only(parameters);
+        reported = pool.shared().values().only(parameters);
         onReport(backend().firstReport());
         if (owner == null) {
             forClient.release();
         } else {
             loginResponse = forClient;
         }
-        pool.onConnected(this);
+        listener.connected(this);
     }
 
     @Override
     public void refused(SqlError error) {
-        pool.onRefusedLogin(this, error);
+        listener.loginRefused(this, error);
     }
 
     @Override
     public void failed(String reason) {
-        pool.onFailedConnect(this, reason);
+        listener.connectFailed(this, reason);
     }
 
     @Override
@@ -358,7 +393,7 @@ final class ServerConnection implements BackendConnection.Listener {
             user.received(bytes);
         } else {
             bytes.release();
-            pool.onUnasked(this);
+            listener.unexpectedOutput(this);
         }
     }
 
@@ -392,7 +427,7 @@ final class ServerConnection implements BackendConnection.Listener {
 
     @Override
     public void closed() {
-        pool.onClosed(this);
+        listener.closed(this);
     }
 
     /** Releases the buffers. The caller closes the backend. */

@@ -1,0 +1,390 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.lease.Lease;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.wire.SqlError;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Assigns the server connections of one pool to its sessions, in the order in which the sessions asked, and takes them
+ * back. It owns the queue of waiting sessions, and handles what happens to a connection outside a transaction.
+ */
+final class ConnectionDispatcher implements ServerConnection.Listener {
+
+    /** Operators know the lines of all parts of a pool under one name. */
+    private static final Logger LOG = LoggerFactory.getLogger(ServerPool.class);
+
+    /** Free connections to a revoked writer close this much later, so that their exits leave the CPU to the next one. */
+    private static final int CLOSE_REVOKED_AFTER_MILLIS = 500;
+
+    /** The errors of a writer that is starting or stopping. The next lease says where to connect. */
+    private static final Set<String> RETRIED = Set.of("57P01", "57P02", "57P03");
+
+    private static final String TOO_MANY_CONNECTIONS = "53300";
+
+    private final PoolContext context;
+    private final Set<PooledSession> sessions;
+    private final SiblingPools siblings;
+    private final PoolConnections connections;
+    private final PoolLease lease;
+    private final PoolFreeze freeze;
+
+    private final WaitQueue waiting;
+    private final ConnectionOpener opener;
+    private final SlowStart slowStart;
+    private final ListenRestore listenRestore;
+
+    /** @param sessions a read-only view of the pool's sessions */
+    ConnectionDispatcher(
+            PoolContext context,
+            DatabasePools database,
+            Set<PooledSession> sessions,
+            SiblingPools siblings,
+            PoolConnections connections,
+            PoolLease lease,
+            PoolFreeze freeze) {
+        this.context = context;
+        this.sessions = sessions;
+        this.siblings = siblings;
+        this.connections = connections;
+        this.lease = lease;
+        this.freeze = freeze;
+        waiting = new WaitQueue(context);
+        opener = new ConnectionOpener(context, database, siblings, connections, waiting, this);
+        slowStart = new SlowStart(context.loop(), this::serve);
+        listenRestore = new ListenRestore(sessions, siblings, this::serve);
+    }
+
+    ListenRestore listenRestore() {
+        return listenRestore;
+    }
+
+    // ---- assigning
+
+    /** A free connection for a session that is not in the queue; null if the session must wait. */
+    @Nullable
+    ServerConnection take(PooledSession session) {
+        boolean mustWait = !lease.isHeld()
+                || freeze.holdsTransactions()
+                || listenRestore.holdsOtherSessions()
+                || !waiting.isEmpty()
+                || slowStartFull();
+        return mustWait ? null : connections.takeIdle(session.status());
+    }
+
+    /** The session gets its connection through {@link PooledSession#assign}, perhaps before this returns. */
+    void enqueue(PooledSession session) {
+        waiting.add(session);
+        serve();
+    }
+
+    void withdraw(PooledSession session) {
+        waiting.remove(session);
+    }
+
+    /** Assigns free connections to waiting sessions, and asks for the lease or for more connections if it must. */
+    void serve() {
+        if (lease.isClosed() || waiting.isEmpty()) {
+            return;
+        }
+        if (!lease.isHeld()) {
+            lease.request(waiting);
+            return;
+        }
+        while (!waiting.isEmpty() && !freeze.holdsTransactions()) {
+            PooledSession first = waiting.first();
+            SessionStatus status = first.status();
+            if (!status.listens() && (listenRestore.holdsOtherSessions() || (slowStartFull() && !status.dedicated()))) {
+                return;
+            }
+            if (status.dedicated()) {
+                if (!opener.openDedicated(first, lease.current())) {
+                    return;
+                }
+                continue;
+            }
+            ServerConnection server = connections.takeIdle(status);
+            if (server == null) {
+                opener.grow(status, lease.current());
+                return;
+            }
+            waiting.remove(first);
+            first.assign(server);
+        }
+    }
+
+    private boolean slowStartFull() {
+        return slowStart.isUnderWay()
+                && !slowStart.mayBegin(connections.stream()
+                        .filter(server -> server.session() != null)
+                        .count());
+    }
+
+    // ---- taking back
+
+    /** Takes back a connection whose session state is known. */
+    void giveBack(ServerConnection server) {
+        if (server.session() != null) {
+            slowStart.transactionEnded();
+        }
+        server.detach();
+        if (server.isExpired(context.limits().lifetime()) || !lease.isHeldFor(server.generation())) {
+            drop(server);
+            return;
+        }
+        if (server.cancelling()) {
+            // The cancel request must not hit the next session. The connection comes back in cancelDelivered.
+            return;
+        }
+        ServerPool requester = siblings.takeRequester();
+        if (requester != null) {
+            connections.drop(server);
+            serveLater(requester);
+            serve();
+            return;
+        }
+        connections.addIdle(server);
+        freeze.reportDraining();
+        serve();
+    }
+
+    /** Takes back a connection that is outside a transaction, but whose session state is unknown. */
+    void clean(ServerConnection server) {
+        server.detach();
+        context.gateway().metrics().resets.increment();
+        server.run("DISCARD ALL", result -> {
+            if (result.failed()) {
+                drop(server);
+            } else {
+                server.forgetStatements(Set.of());
+                server.state().discarded();
+                giveBack(server);
+            }
+        });
+    }
+
+    /** Closes a connection with a Terminate message, and uses the room for waiting sessions. */
+    void drop(ServerConnection server) {
+        connections.drop(server);
+        serve();
+    }
+
+    /** Closes a connection at once, whatever is in flight on it, and uses the room for waiting sessions. */
+    void cut(ServerConnection server) {
+        connections.cut(server);
+        serve();
+    }
+
+    /** Closes a connection, now or when one is free, for a pool that has fewer and whose sessions wait. */
+    void makeRoomFor(ServerPool other) {
+        if (connections.dropLongestIdle()) {
+            serveLater(other);
+        } else {
+            siblings.rememberRequester(other);
+        }
+    }
+
+    private static void serveLater(ServerPool other) {
+        other.loop().execute(other.dispatcher()::serve);
+    }
+
+    // ---- events of server connections
+
+    @Override
+    public void connected(ServerConnection server) {
+        if (lease.isClosed() || !connections.contains(server)) {
+            connections.drop(server);
+            return;
+        }
+        opener.loginSucceeded();
+        PooledSession owner = server.owner();
+        if (owner == null) {
+            giveBack(server);
+        } else {
+            owner.assign(server);
+        }
+    }
+
+    @Override
+    public void loginRefused(ServerConnection server, SqlError error) {
+        connections.remove(server);
+        server.release();
+        if (server.backend().ahead()) {
+            LOG.debug("database {}: login ahead of the lease refused, {}", context.databaseId(), error.message());
+            requeueOwner(server);
+            serve();
+        } else if (RETRIED.contains(error.sqlState())) {
+            requestLeaseAgain(server, error.sqlState() + " " + error.message());
+        } else if (error.sqlState().equals(TOO_MANY_CONNECTIONS)) {
+            opener.serverFull(error);
+            requeueOwner(server);
+        } else {
+            PooledSession owner = server.owner();
+            List<PooledSession> refused = owner != null ? List.of(owner) : waiting.snapshot();
+            refused.forEach(session -> session.fail(error));
+        }
+    }
+
+    @Override
+    public void connectFailed(ServerConnection server, String reason) {
+        if (!connections.remove(server)) {
+            return;
+        }
+        server.release();
+        if (server.backend().ahead()) {
+            LOG.debug("database {}: connection ahead of the lease failed, {}", context.databaseId(), reason);
+            requeueOwner(server);
+            serve();
+        } else {
+            requestLeaseAgain(server, reason);
+        }
+    }
+
+    private void requeueOwner(ServerConnection server) {
+        PooledSession owner = server.owner();
+        if (owner != null && sessions.contains(owner)) {
+            waiting.add(owner);
+        }
+    }
+
+    private void requestLeaseAgain(ServerConnection server, String reason) {
+        requeueOwner(server);
+        if (lease.isHeldFor(server.generation())) {
+            LOG.info(
+                    "database {}: cannot use the writer of generation {}, {}; retrying",
+                    context.databaseId(),
+                    server.generation(),
+                    reason);
+            lease.connectFailed(server.generation(), waiting);
+        }
+    }
+
+    /** The query may have ended before the signal arrived. An empty query absorbs it before the next session can. */
+    @Override
+    public void cancelDelivered(ServerConnection server) {
+        if (connections.contains(server) && server.session() == null && !server.cancelling()) {
+            server.run("", ignored -> giveBack(server));
+        }
+    }
+
+    /** Open sessions keep the defaults that they began with. Later ones need the new ones, and so new connections. */
+    @Override
+    public void defaultsChanged(Map<String, String> replaced) {
+        applyNewDefaults(replaced);
+        siblings.forEach(pool -> pool.dispatcher().applyNewDefaults(replaced));
+    }
+
+    private void applyNewDefaults(Map<String, String> replaced) {
+        context.shared().values().forgetWelcomes();
+        sessions.forEach(session -> session.keepDefaults(replaced));
+        connections.retireAll();
+    }
+
+    /** The backend is about to end, or its settings have changed. In both cases a new connection is better. */
+    @Override
+    public void unexpectedOutput(ServerConnection server) {
+        LOG.debug("database {}: a free server connection spoke, closed", context.databaseId());
+        cut(server);
+    }
+
+    @Override
+    public void closed(ServerConnection server) {
+        if (!connections.remove(server)) {
+            return;
+        }
+        PooledSession user = server.session();
+        server.detach();
+        server.release();
+        if (user != null) {
+            user.serverLost(server, LeaseEvent.Reason.WRITER_LOST);
+        }
+        freeze.reportDraining();
+        serve();
+    }
+
+    // ---- changes of the writer
+
+    void writerComing(LeaseEvent.Coming coming) {
+        opener.openAhead(coming, lease.current());
+    }
+
+    /** The pool has a lease after it had none, or one for another generation. */
+    void writerChanged() {
+        slowStart.begin();
+        listenRestore.listenAgain();
+        siblings.forEach(pool -> pool.dispatcher().listenRestore().listenAgain());
+    }
+
+    /** Closes unused connections to earlier writers, and admits those that were opened ahead of this lease. */
+    void leaseGranted(Lease granted) {
+        for (ServerConnection server : connections.snapshot()) {
+            boolean same = server.isAt(granted);
+            if (!same && server.generation() <= granted.generation() && server.session() == null) {
+                requeueOwner(server);
+                connections.drop(server);
+            } else if (same && server.awaitsLease()) {
+                PooledSession owner = server.owner();
+                if (owner != null) {
+                    waiting.remove(owner);
+                }
+                server.backend().admit();
+            }
+        }
+        serve();
+    }
+
+    void leaseRefused(SqlError error) {
+        waiting.snapshot().forEach(session -> session.refused(error));
+        opener.dropAhead("refused", server -> true);
+    }
+
+    /** Closes all connections to this generation and earlier ones, and tells the sessions that use them. */
+    void writerGone(int generation, LeaseEvent.Reason reason) {
+        for (ServerConnection server : connections.snapshot()) {
+            if (server.generation() > generation) {
+                continue;
+            }
+            PooledSession user = server.session();
+            connections.remove(server);
+            server.detach();
+            if (user != null) {
+                user.serverLost(server, reason);
+                server.backend().terminate();
+            } else {
+                requeueOwner(server);
+                context.loop().schedule(server.backend()::terminate, CLOSE_REVOKED_AFTER_MILLIS, TimeUnit.MILLISECONDS);
+            }
+            server.release();
+        }
+        listenRestore.update();
+    }
+
+    // ---- time
+
+    /** The sessions whose wait shows load. A wait for a wake, a freeze or a pause does not. */
+    int queuedByLoad() {
+        return waitCause() == WaitQueue.Cause.ALL_BUSY
+                ? waiting.countLongerThan(context.limits().reserveDelay())
+                : 0;
+    }
+
+    void expireWaits(long nowNanos) {
+        waiting.expire(nowNanos, waitCause(), opener::exhausted);
+    }
+
+    private WaitQueue.Cause waitCause() {
+        if (!lease.isHeld()) {
+            return WaitQueue.Cause.WAKING;
+        }
+        if (freeze.isFrozen()) {
+            return WaitQueue.Cause.FROZEN;
+        }
+        return freeze.isPaused() ? WaitQueue.Cause.PAUSED : WaitQueue.Cause.ALL_BUSY;
+    }
+}

@@ -1,0 +1,86 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.lease.GatewayRegistry;
+import io.spg99.gateway.lease.LeaseHolder;
+import java.util.Set;
+
+/** Tells the database how much a pool is used, from which the database decides when to sleep and when to scale. */
+final class PoolActivity {
+
+    private final PoolContext context;
+    private final LeaseHolder holder;
+    private final Set<PooledSession> sessions;
+
+    /** Sessions that count as activity. */
+    private int counted;
+    /** Sessions that have waited for a free connection for longer than the reserve delay. */
+    private int queued;
+    /** Counted sessions that do not keep the database awake; zero unless the pool is quiet. */
+    private int allowingSleep;
+    /** No client has asked for anything for a whole tick. */
+    private boolean quiet;
+
+    private boolean activeSinceTick;
+
+    /** @param sessions a read-only view of the pool's sessions */
+    PoolActivity(PoolContext context, LeaseHolder holder, Set<PooledSession> sessions) {
+        this.context = context;
+        this.holder = holder;
+        this.sessions = sessions;
+    }
+
+    int counted() {
+        return counted;
+    }
+
+    void joined(SessionStatus session) {
+        markActive();
+        if (session.counted()) {
+            counted++;
+            report();
+        }
+    }
+
+    void left(SessionStatus session) {
+        if (session.counted()) {
+            counted--;
+            allowingSleep = Math.min(allowingSleep, counted);
+            report();
+        }
+    }
+
+    /** A client has asked for something. */
+    void markActive() {
+        activeSinceTick = true;
+        if (quiet) {
+            quiet = false;
+            allowingSleep = 0;
+            report();
+        }
+    }
+
+    void updateQueued(int now) {
+        if (now != queued) {
+            queued = now;
+            report();
+        }
+    }
+
+    /** Called at every tick. Idle sessions do not keep the database awake, unless they hold state that would be lost. */
+    void checkQuiet() {
+        boolean silent = !activeSinceTick;
+        activeSinceTick = false;
+        if (silent && !quiet && sessions.stream().map(PooledSession::status).noneMatch(SessionStatus::running)) {
+            quiet = true;
+            allowingSleep = (int) sessions.stream()
+                    .map(PooledSession::status)
+                    .filter(session -> session.counted() && session.allowsSleep())
+                    .count();
+            report();
+        }
+    }
+
+    void report() {
+        context.tell(new GatewayRegistry.Count(context.databaseId(), holder, counted, queued, allowingSleep));
+    }
+}

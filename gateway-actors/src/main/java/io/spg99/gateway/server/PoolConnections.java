@@ -1,0 +1,159 @@
+package io.spg99.gateway.server;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The server connections of one pool, and which of them are free. */
+final class PoolConnections implements Iterable<ServerConnection> {
+
+    private final DatabasePools database;
+    private final Runnable whenClosed;
+
+    private final Set<ServerConnection> servers = new HashSet<>();
+    /** The free connections. The one used last is assigned first, so that the others can time out. */
+    private final ArrayDeque<ServerConnection> idle = new ArrayDeque<>();
+
+    /** @param whenClosed runs after a connection was dropped or cut */
+    PoolConnections(DatabasePools database, Runnable whenClosed) {
+        this.database = database;
+        this.whenClosed = whenClosed;
+    }
+
+    /** For reading only. It is not wrapped, because a busy pool walks its connections for each transaction. */
+    @Override
+    public Iterator<ServerConnection> iterator() {
+        return servers.iterator();
+    }
+
+    Stream<ServerConnection> stream() {
+        return servers.stream();
+    }
+
+    boolean contains(ServerConnection server) {
+        return servers.contains(server);
+    }
+
+    List<ServerConnection> snapshot() {
+        return List.copyOf(servers);
+    }
+
+    /** May be called from any thread, where the number may be out of date. */
+    int size() {
+        return servers.size();
+    }
+
+    /** May be called from any thread, where the number may be out of date. */
+    int idleCount() {
+        return idle.size();
+    }
+
+    /** The caller has already counted it among the connections of the database. */
+    void add(ServerConnection server) {
+        servers.add(server);
+    }
+
+    /**
+     * Forgets a connection without closing it.
+     *
+     * @return whether it was known
+     */
+    boolean remove(ServerConnection server) {
+        if (!servers.remove(server)) {
+            return false;
+        }
+        database.closed();
+        idle.remove(server);
+        return true;
+    }
+
+    // ---- free connections
+
+    void addIdle(ServerConnection server) {
+        server.markIdle();
+        idle.addLast(server);
+    }
+
+    /** Takes a free connection that has the session's settings, or else the last used one that the session can use. */
+    @Nullable
+    ServerConnection takeIdle(SessionStatus session) {
+        ServerConnection last = idle.peekLast();
+        if (last == null || session.matches(last)) {
+            return idle.pollLast();
+        }
+        ServerConnection best = null;
+        for (Iterator<ServerConnection> candidates = idle.descendingIterator(); candidates.hasNext(); ) {
+            ServerConnection candidate = candidates.next();
+            if (session.matches(candidate)) {
+                candidates.remove();
+                return candidate;
+            }
+            best = best == null && session.canUse(candidate) ? candidate : best;
+        }
+        if (best != null) {
+            idle.remove(best);
+        }
+        return best;
+    }
+
+    // ---- closing
+
+    /** Closes a connection with a Terminate message. Its session is not told. */
+    void drop(ServerConnection server) {
+        if (remove(server)) {
+            server.detach();
+            server.backend().terminate();
+            server.release();
+            whenClosed.run();
+        }
+    }
+
+    /** Closes a connection at once, whatever is in flight on it. Its session is not told. */
+    void cut(ServerConnection server) {
+        if (remove(server)) {
+            server.detach();
+            server.backend().close();
+            server.release();
+            whenClosed.run();
+        }
+    }
+
+    /** @return false if no connection is free */
+    boolean dropLongestIdle() {
+        ServerConnection free = idle.peekFirst();
+        if (free != null) {
+            drop(free);
+        }
+        return free != null;
+    }
+
+    void dropIdleLongerThan(Duration limit, long nowNanos) {
+        while (!idle.isEmpty() && idle.getFirst().idleLongerThan(limit, nowNanos)) {
+            drop(idle.getFirst());
+        }
+    }
+
+    void dropIdle() {
+        List.copyOf(idle).forEach(this::drop);
+    }
+
+    void dropIf(Predicate<ServerConnection> which) {
+        for (ServerConnection server : snapshot()) {
+            if (which.test(server)) {
+                drop(server);
+            }
+        }
+    }
+
+    /** Closes the free connections now, and the others when they are given back. */
+    void retireAll() {
+        servers.forEach(ServerConnection::markOutdated);
+        dropIdle();
+    }
+}

@@ -1,0 +1,135 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.wire.SqlError;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The sessions that wait for a server connection, first come, first served, and the limits of their wait. */
+final class WaitQueue {
+
+    /** Why sessions wait. */
+    enum Cause {
+        WAKING("is waking up"),
+        FROZEN("is moving"),
+        PAUSED("is paused"),
+        ALL_BUSY("has no free connection");
+
+        /** Completes the notice that begins with the database's name. */
+        private final String notice;
+
+        Cause(String notice) {
+            this.notice = notice;
+        }
+    }
+
+    private static final SqlError WAKE_TIMEOUT = new SqlError(
+            "57P03", "the database did not become ready in time", "It may still be waking up. Retry in some seconds.");
+    private static final SqlError FROZEN_TOO_LONG =
+            new SqlError("57P03", "the database is moving to another writer", "Retry in some seconds.");
+    private static final SqlError PAUSED_TOO_LONG =
+            new SqlError("57P03", "the database is paused by an administrator", "Retry in some seconds.");
+
+    private final PoolContext context;
+    private final LinkedHashSet<PooledSession> waiting = new LinkedHashSet<>();
+    /** The last tick at which the database was unavailable. The wait for a free connection counts only from then. */
+    private long unavailableNanos = System.nanoTime();
+
+    WaitQueue(PoolContext context) {
+        this.context = context;
+    }
+
+    /** A listener goes first, because it must listen again before another session can notify. */
+    void add(PooledSession session) {
+        if (session.status().listens()) {
+            waiting.addFirst(session);
+        } else {
+            waiting.add(session);
+        }
+    }
+
+    void remove(PooledSession session) {
+        waiting.remove(session);
+    }
+
+    boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
+    int size() {
+        return waiting.size();
+    }
+
+    PooledSession first() {
+        return waiting.getFirst();
+    }
+
+    List<PooledSession> snapshot() {
+        return List.copyOf(waiting);
+    }
+
+    /** Whether a sleeping database must wake for any of these sessions. */
+    boolean wakesDatabase() {
+        return waiting.stream().anyMatch(session -> session.status().wakesDatabase());
+    }
+
+    long longestWaitNanos() {
+        return waiting.stream()
+                .mapToLong(session -> session.status().waitedNanos())
+                .max()
+                .orElse(0);
+    }
+
+    /** How many sessions at the head of the queue have waited for longer than this. */
+    int countLongerThan(Duration delay) {
+        return (int) waiting.stream()
+                .takeWhile(session -> session.status().waitedNanos() > delay.toNanos())
+                .count();
+    }
+
+    /**
+     * Sends a notice to sessions that have waited for a while, and ends those that have waited for too long.
+     *
+     * @param allBusy gives the error for the cause ALL_BUSY
+     */
+    void expire(long nowNanos, Cause cause, Supplier<SqlError> allBusy) {
+        Duration notice = context.gateway().settings().times().wakeNotice();
+        Duration limit = limit(cause);
+        boolean available = cause == Cause.ALL_BUSY;
+        if (!available) {
+            unavailableNanos = nowNanos;
+        }
+        List<PooledSession> late = new ArrayList<>();
+        for (PooledSession session : waiting) {
+            long total = session.status().waitedNanos();
+            long waited = available ? Math.min(total, nowNanos - unavailableNanos) : total;
+            if (waited >= limit.toNanos()) {
+                late.add(session);
+            } else if (waited >= notice.toNanos()) {
+                session.noticeWaiting(cause.notice);
+            } else {
+                break;
+            }
+        }
+        if (!late.isEmpty()) {
+            SqlError error = switch (cause) {
+                case WAKING -> WAKE_TIMEOUT;
+                case FROZEN -> FROZEN_TOO_LONG;
+                case PAUSED -> PAUSED_TOO_LONG;
+                case ALL_BUSY -> allBusy.get();
+            };
+            context.gateway().metrics().checkoutTimeouts.increment(late.size());
+            late.forEach(session -> session.fail(error));
+        }
+    }
+
+    private Duration limit(Cause cause) {
+        return switch (cause) {
+            case WAKING -> context.gateway().settings().times().wake();
+            case FROZEN, PAUSED -> context.limits().freezeTimeout();
+            case ALL_BUSY -> context.limits().checkoutTimeout();
+        };
+    }
+}

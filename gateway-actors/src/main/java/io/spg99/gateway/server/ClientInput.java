@@ -18,7 +18,6 @@ final class ClientInput {
     private final SkippedRequest skipped = new SkippedRequest();
 
     private @Nullable ByteBuf pending;
-    private boolean reading;
     /** When the session was first seen idle in its transaction; zero if it was not, or the client has sent more. */
     private long idleSinceNanos;
 
@@ -28,7 +27,6 @@ final class ClientInput {
 
     /** Takes over the buffer. */
     void append(ByteBuf bytes) {
-        reading = true;
         idleSinceNanos = 0;
         ByteBuf before = pending;
         if (before == null) {
@@ -44,15 +42,6 @@ final class ClientInput {
             before.release();
             bytes.release();
         }
-    }
-
-    void readComplete() {
-        reading = false;
-    }
-
-    /** Whether a read of the channel is in progress. Its end flushes what was forwarded. */
-    boolean reading() {
-        return reading;
     }
 
     @Nullable

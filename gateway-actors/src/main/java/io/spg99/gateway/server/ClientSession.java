@@ -12,12 +12,10 @@ import io.spg99.gateway.session.SessionReport;
 import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.Step;
 import io.spg99.gateway.wire.InternalQuery;
-import io.spg99.gateway.wire.SkippedRequest;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,9 +29,10 @@ import org.slf4j.LoggerFactory;
  * is pinned by something that cannot be carried to another connection. What can be carried is restored on the next one.
  * A lost writer ends only the sessions that have a server connection, and not those that merely listen.
  *
- * <p>This class makes the transitions that {@link SessionState} lists. It runs on its pool's event loop.
+ * <p>This class makes the transitions that {@link SessionState} lists, and {@link ClientRelay} moves the bytes. Both
+ * run on the pool's event loop.
  */
-final class ClientSession extends ChannelInboundHandlerAdapter implements PooledSession, ServerConnection.Receiver {
+final class ClientSession extends ChannelInboundHandlerAdapter implements PooledSession, ClientRelay.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
 
@@ -45,10 +44,6 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             new SqlError("57P01", "terminating connection due to administrator command");
     private static final SqlError IDLE_IN_TRANSACTION =
             new SqlError("25P03", "terminating connection due to idle-in-transaction timeout");
-    private static final SqlError COMMIT_UNKNOWN = new SqlError(
-            "08007",
-            "transaction resolution unknown: the connection was lost while a commit may have been in progress",
-            "The transaction may or may not have been committed. Reconnect and check before retrying.");
 
     private final ClientConnection connection;
     private final GatewayContext gateway;
@@ -67,6 +62,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final SessionProtocol protocol;
     private final ListenState listen;
     private final SessionStatus status;
+    private final ClientRelay relay;
 
     private Optional<CancelKeys.Key> key;
 
@@ -96,6 +92,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, state, output);
         listen = new ListenState(pool.freeze(), dispatcher.listenRestore());
         status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
+        relay = new ClientRelay(connection, pool, state, status, input, output, protocol, this);
         key = Optional.of(gateway.cancelKeys().register(this));
     }
 
@@ -142,7 +139,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         if (known.isPresent()) {
             state.become(Phase.IDLE);
             output.completeLogin(known.get(), state.waitedNanos());
-            proceed();
+            relay.proceed();
         } else {
             waitForServer();
         }
@@ -150,8 +147,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     // ---- getting a server connection
 
-    /** @return whether the session has a server connection that is ready for its request */
-    private boolean borrow() {
+    @Override
+    public boolean borrow() {
         ServerConnection free = dispatcher.take(this);
         if (free == null) {
             waitForServer();
@@ -198,14 +195,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         pool.traffic().waitedForServer(state.waitedNanos());
         use(server);
         if (!state.is(Phase.RESTORING)) {
-            proceed();
+            relay.proceed();
         }
     }
 
     private void use(ServerConnection server) {
         state.attach(server);
         listen.serverAssigned();
-        server.attach(this, this);
+        server.attach(this, relay);
         if (dedicated) {
             state.become(Phase.ACTIVE);
             output.completeLogin(server, state.waitedNanos());
@@ -235,7 +232,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     // ---- restoring the session on it
 
-    private void restore(ServerConnection server, List<Step> steps) {
+    @Override
+    public void restore(ServerConnection server, List<Step> steps) {
         state.become(Phase.RESTORING);
         if (carried.listens()) {
             listen.beginRestore();
@@ -259,7 +257,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             // Under another role the client might have more privileges. The session lives on, and can set a new role.
             discard(server);
             state.become(Phase.IDLE);
-            refuseQueued(roleError.get());
+            relay.refuseQueued(roleError.get());
             return;
         }
         refusals.forEach(refusal -> carried.refused(refusal.step()));
@@ -268,15 +266,15 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             server.sequencesDiscarded();
         }
         activate(server);
-        proceed();
+        relay.proceed();
         if (state.is(Phase.ACTIVE) && status.betweenTransactions()) {
             // The request that needed the connection has been cancelled.
             releaseUnlessPinned();
         }
     }
 
-    /** Tries again to prepare a statement of SQL's PREPARE that the next request needs. */
-    private void restoreStatement(ServerConnection server, Step statement) {
+    @Override
+    public void restoreStatement(ServerConnection server, Step statement) {
         state.become(Phase.RESTORING);
         SessionRestore.run(server, carried, List.of(statement), refusals -> {
             if (!state.is(Phase.RESTORING, server)) {
@@ -285,187 +283,48 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.ACTIVE);
             if (refusals.isEmpty()) {
                 carried.preparedAgain(statement);
-                proceed();
+                relay.proceed();
             } else {
                 releaseUnlessPinned();
-                refuseQueued(refusals.getFirst().error());
+                relay.refuseQueued(refusals.getFirst().error());
             }
         });
     }
 
-    // ---- client to server
+    // ---- traffic
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        ByteBuf bytes = (ByteBuf) message;
-        if (state.is(Phase.CLOSED) || connection.closing()) {
-            bytes.release();
-            return;
-        }
-        pool.traffic().receivedFromClient(bytes.readableBytes());
-        pool.activity().markActive();
-        input.append(bytes);
-        proceed();
+        relay.clientRead((ByteBuf) message);
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        input.readComplete();
-        flushServer();
+        relay.clientReadComplete();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        relay.clientWritabilityChanged();
     }
 
     @Override
     public void resume() {
-        proceed();
-    }
-
-    /** Forwards what the client has sent, as far as the phase allows. */
-    private void proceed() {
-        boolean more = true;
-        while (more && !input.isEmpty()) {
-            more = input.skipping() ? skip() : mayForward() && forward();
-        }
-        input.releaseIfConsumed();
-        if (!input.isEmpty() && state.is(Phase.JOINING)) {
-            return;
-        }
-        input.applyBackPressure(state.holdsRequests() || protocol.requests().blocked(), state.server());
-        if (!input.reading()) {
-            flushServer();
-        }
-    }
-
-    private boolean mayForward() {
-        if (!state.is(Phase.IDLE) && !state.is(Phase.ACTIVE)) {
-            return false;
-        }
-        // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
-        boolean frozen = state.is(Phase.ACTIVE)
-                && pool.freeze().holdsTransactions()
-                && !status.running()
-                && !status.blocksSwitchover();
-        return !frozen && !protocol.requests().blocked() && !listen.flushing();
-    }
-
-    /** @return whether another request follows the skipped one */
-    private boolean skip() {
-        SkippedRequest.End end = input.skip();
-        if (end == SkippedRequest.End.REACHED) {
-            output.readyForQuery();
-        }
-        return end != SkippedRequest.End.NOT_YET && input.isReadable();
-    }
-
-    /** @return whether to call again, because a server connection has been found */
-    private boolean forward() {
-        ClientRequests requests = protocol.requests();
-        ServerConnection server = state.server();
-        switch (requests.forward(Objects.requireNonNull(input.pending()), server)) {
-            case DONE, BLOCKED -> {}
-            case WANTS_SERVER -> {
-                return borrow();
-            }
-            case WANTS_SEQUENCES_DISCARDED ->
-                restore(Objects.requireNonNull(server), List.of(SessionRestore.DISCARD_SEQUENCES));
-            case WANTS_STATEMENT -> restoreStatement(Objects.requireNonNull(server), requests.unprepared());
-            case TERMINATED -> client.close();
-            case MALFORMED -> fail(requests.error());
-        }
-        return false;
-    }
-
-    private void flushServer() {
-        ServerConnection server = state.server();
-        if (server != null && state.is(Phase.ACTIVE)) {
-            server.backend().flush();
-        }
-    }
-
-    @Override
-    public void backendWritable(boolean writable) {
-        if (state.is(Phase.ACTIVE)) {
-            client.config().setAutoRead(writable);
-        }
-    }
-
-    // ---- server to client
-
-    @Override
-    public void received(ByteBuf bytes) {
-        ByteBuf forClient = protocol.answers().feed(bytes, client.alloc());
-        if (state.is(Phase.ABANDONED)) {
-            forClient.release();
-            if (protocol.drained()) {
-                end();
-            }
-            return;
-        }
-        if (forClient.isReadable()) {
-            pool.traffic().sentToClient(forClient.readableBytes());
-            client.write(forClient);
-        } else {
-            forClient.release();
-        }
-        switch (protocol.answers().verdict()) {
-            case GO_ON -> onAnswersForwarded();
-            // The backend closes next, and that ends the session.
-            case FATAL_PASSED -> {}
-            case ENDED_IDLE -> {
-                client.flush();
-                onBackendEndedIdle();
-            }
-            case COMMIT_UNKNOWN -> fail(COMMIT_UNKNOWN);
-            case MALFORMED -> {
-                LOG.error("session {}: the backend does not speak the protocol", connection.id);
-                end();
-                connection.closeAfterFlush();
-            }
-        }
-    }
-
-    private void onAnswersForwarded() {
-        if (!state.is(Phase.ACTIVE) || dedicated) {
-            return;
-        }
-        if (protocol.transactionOver()) {
-            // Flush now, because the end of this read is reported to the connection's next session.
-            client.flush();
-            onTransactionEnded();
-        }
-        if (!input.isEmpty() && !protocol.requests().blocked()) {
-            proceed();
-        }
-    }
-
-    @Override
-    public void backendReadComplete() {
-        client.flush();
-    }
-
-    @Override
-    public void notified(ByteBuf notifications) {
-        client.writeAndFlush(notifications);
+        relay.proceed();
     }
 
     @Override
     public void flushNotifications(int freeze) {
         ServerConnection server = state.server();
         if (server != null) {
-            listen.flush(server, freeze, this::proceed);
-        }
-    }
-
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        ServerConnection server = state.server();
-        if (server != null && state.is(Phase.ACTIVE)) {
-            server.backend().setReading(client.isWritable());
+            listen.flush(server, freeze, relay::proceed);
         }
     }
 
     // ---- the end of a transaction
 
-    private void onTransactionEnded() {
+    @Override
+    public void transactionEnded() {
         ServerConnection server = state.server();
         if (server == null) {
             return;
@@ -487,7 +346,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.ACTIVE);
             protocol.inspected(server, result);
             releaseUnlessPinned();
-            proceed();
+            relay.proceed();
         }
     }
 
@@ -536,19 +395,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
                 dispatcher.withdraw(this);
                 state.become(Phase.IDLE);
             }
-            refuseQueued(CANCELED_STATEMENT);
+            relay.refuseQueued(CANCELED_STATEMENT);
         }
         done.complete(Done.getInstance());
-    }
-
-    /** Answers a request that no server connection has seen with an error, as if it had failed while it ran. */
-    private void refuseQueued(SqlError error) {
-        if (input.isReadable()) {
-            input.beginSkipping();
-            LOG.info("session {}: {} {}", connection.id, error.sqlState(), error.message());
-            output.error(error);
-        }
-        proceed();
     }
 
     // ---- losing the server connection
@@ -558,8 +407,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         dispatcher.cut(server);
     }
 
-    /** The backend has ended between two transactions, and the session can go on with another one. */
-    private void onBackendEndedIdle() {
+    @Override
+    public void backendEndedIdle() {
         ServerConnection server = state.server();
         if (server == null) {
             return;
@@ -568,7 +417,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         protocol.forgetTransaction();
         if (carried.held().isEmpty()) {
             state.become(Phase.IDLE);
-            proceed();
+            relay.proceed();
         } else {
             waitForServer();
         }
@@ -595,7 +444,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private void onLostWhileInspecting(LeaseEvent.Reason reason) {
         if (protocol.forgetTransaction() && reason != LeaseEvent.Reason.DELETED) {
             state.become(Phase.IDLE);
-            proceed();
+            relay.proceed();
         } else {
             abort(WRITER_LOST);
         }
@@ -677,7 +526,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     /** Ends the session whatever is in flight. If that may be a commit, the client is told so in place of the error. */
     private void abort(SqlError error) {
         if (protocol.takesFinalError()) {
-            fail(protocol.mayCommit() ? COMMIT_UNKNOWN : error);
+            fail(protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
         } else {
             LOG.info("session {}: closed with the backend connection", connection.id);
             end();
@@ -691,8 +540,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         connection.fatal(error);
     }
 
-    /** Releases all that the session holds. The caller closes the client's channel, unless it is closed already. */
-    private void end() {
+    @Override
+    public void end() {
         Phase before = state.phase();
         if (before == Phase.CLOSED) {
             return;

@@ -156,6 +156,10 @@ final class SessionStatus {
         return state.server() == null && carried.listens();
     }
 
+    boolean flushingNotifications() {
+        return listen.flushing();
+    }
+
     /** Whether notifications that were committed before this freeze may still be undelivered. */
     boolean needsNotificationFlush(int freeze) {
         return carried.listens() && !listen.hasFlushed(freeze);

@@ -20,7 +20,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     /** Operators know the lines of all parts of a pool under one name. */
     private static final Logger LOG = LoggerFactory.getLogger(ServerPool.class);
 
-    /** Free connections to a revoked writer close this much later, so that their exits leave the CPU to the next one. */
+    /** Free connections to a revoked writer close this much later, to leave the CPU to the next writer. */
     private static final int CLOSE_REVOKED_AFTER_MILLIS = 500;
 
     /** The errors of a writer that is starting or stopping. The next lease says where to connect. */

@@ -61,7 +61,7 @@ final class ConnectionOpener {
         if (lease == null || backingOff()) {
             return false;
         }
-        if (connections.stream().anyMatch(server -> server.owner() == session)) {
+        if (connections.stream().anyMatch(server -> session.equals(server.owner()))) {
             // It was opened ahead of the lease.
             waiting.remove(session);
             return true;
@@ -175,7 +175,7 @@ final class ConnectionOpener {
 
     // ---- when the server has no room
 
-    /** Waits a second before the next attempt. Often other connections, of this Gateway or another, are just closing. */
+    /** Waits a second before the next attempt. Often connections of this or another Gateway are about to close. */
     void serverFull(SqlError error) {
         LOG.warn(
                 "database {}: the server has no room for another connection, {}",

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The pools of one database on this Gateway: one, and where many clients use it one for each of several threads. They share the server
- * connections that the database may have here. From any thread.
+ * The pools of one database on this Gateway. There is one pool, or one for each of several threads if the database has
+ * many clients. They share the database's limit of server connections. All methods may be called from any thread.
  */
 final class DatabasePools {
 
@@ -28,7 +28,7 @@ final class DatabasePools {
     private static final int CONNECTIONS_PER_THREAD = 5;
 
     private final Supplier<EventLoop> loops;
-    private final int most;
+    private final int maxPools;
     private final List<ServerPool> pools = new CopyOnWriteArrayList<>();
     /** Server connections of all. */
     private final AtomicInteger open = new AtomicInteger();
@@ -38,14 +38,14 @@ final class DatabasePools {
     /** @param threads that the Gateway has */
     DatabasePools(Supplier<EventLoop> loops, int threads, int size) {
         this.loops = loops;
-        most = Math.clamp(size / CONNECTIONS_PER_THREAD, 1, threads);
+        maxPools = Math.clamp(size / CONNECTIONS_PER_THREAD, 1, threads);
     }
 
     /** For a client that comes now; it counts until {@link ServerPool#clientGone}. */
     synchronized ServerPool choose(GatewayContext gateway, String databaseId, Map<String, String> login) {
         ServerPool chosen = pools.stream()
                 .min(Comparator.comparingInt(ServerPool::clients))
-                .filter(least -> least.clients() < CLIENTS_PER_THREAD || pools.size() >= most)
+                .filter(least -> least.clients() < CLIENTS_PER_THREAD || pools.size() >= maxPools)
                 .orElseGet(() -> add(new ServerPool(gateway, this, freeLoop(), databaseId, login)));
         chosen.clientComes();
         return chosen;
@@ -59,7 +59,7 @@ final class DatabasePools {
     /** One that serves none of these pools yet, if the next ones have such. */
     private EventLoop freeLoop() {
         EventLoop loop = loops.get();
-        for (int i = 1; i < most && isTaken(loop); i++) {
+        for (int i = 1; i < maxPools && isTaken(loop); i++) {
             loop = loops.get();
         }
         return loop;
@@ -113,16 +113,16 @@ final class DatabasePools {
     }
 
     /**
-     * Somebody waits in this pool, and the database has all server connections that it may have.
+     * Sessions wait in this pool, and the database has reached its limit of server connections.
      *
-     * @return whether another pool has more than it, and gives one up
+     * @return whether another pool has more connections, and will close one
      */
-    boolean makeRoom(ServerPool wanting) {
-        Optional<ServerPool> richest = pools.stream()
-                .filter(pool -> pool.connections() > wanting.connections() + 1)
+    boolean makeRoom(ServerPool requester) {
+        Optional<ServerPool> largest = pools.stream()
+                .filter(pool -> pool.connections() > requester.connections() + 1)
                 .max(Comparator.comparingInt(ServerPool::connections));
-        richest.ifPresent(pool -> pool.loop().execute(() -> pool.dispatcher().makeRoomFor(wanting)));
-        return richest.isPresent();
+        largest.ifPresent(pool -> pool.loop().execute(() -> pool.dispatcher().makeRoomFor(requester)));
+        return largest.isPresent();
     }
 
     // ---- what concerns all of them
@@ -136,7 +136,7 @@ final class DatabasePools {
         }
     }
 
-    /** Whether clients of another pool that listened are not listening again yet. */
+    /** Whether a listener of another pool does not listen again yet. */
     boolean othersHaveListenPending(ServerPool asking) {
         // Asked for each transaction.
         for (ServerPool pool : pools) {
@@ -161,14 +161,14 @@ final class DatabasePools {
     }
 
     /**
-     * Nothing begins any more, until {@link #unpause}.
+     * Lets no transaction begin until {@link #unpause}.
      *
-     * @return true when nothing runs and nothing is pinned; false if that has not come within the limit: it is not paused then
+     * @return true when nothing runs or is pinned; false at the limit, which also ends the pause
      */
     CompletionStage<Boolean> pause(Duration limit) {
         paused = true;
-        return each(pool -> pool.admin().pause(limit)).thenCompose(quiet -> {
-            boolean done = quiet.stream().allMatch(Boolean::booleanValue);
+        return each(pool -> pool.admin().pause(limit)).thenCompose(drained -> {
+            boolean done = drained.stream().allMatch(Boolean::booleanValue);
             return done ? CompletableFuture.completedFuture(true) : unpause().thenApply(unpaused -> false);
         });
     }
@@ -189,7 +189,7 @@ final class DatabasePools {
     }
 
     /**
-     * Nobody gets a server connection of before.
+     * Closes each existing server connection as soon as it is free.
      *
      * @return true once it is done
      */

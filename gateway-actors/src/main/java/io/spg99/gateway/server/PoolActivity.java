@@ -66,7 +66,7 @@ final class PoolActivity {
         }
     }
 
-    /** Called at every tick. Idle sessions do not keep the database awake, unless they hold state that would be lost. */
+    /** Called at every tick. An idle session keeps the database awake only if it holds state that would be lost. */
     void checkQuiet() {
         boolean silent = !activeSinceTick;
         activeSinceTick = false;

@@ -70,7 +70,7 @@ final class PreparedStatements {
     /** Whether a statement exists that cannot be prepared on another server connection. */
     boolean pinsSession() {
         ClientStatement last = unnamed;
-        return names.hold() || (last != null && !last.carried);
+        return names.anyUncarried() || (last != null && !last.carried);
     }
 
     /** The empty name finds the unnamed statement. */

@@ -137,7 +137,7 @@ final class ServerPool implements LeaseHolder {
         activity.joined(session.status());
     }
 
-    /** The parameters to report at the login of a client with these settings, if they are known and the writer is up. */
+    /** What to report at a login with these settings; empty if that is unknown or the writer is unavailable. */
     Optional<Map<String, String>> startupParameters(Settings base) {
         return !lease.isHeld() || freeze.holdsTransactions()
                 ? Optional.empty()
@@ -151,7 +151,7 @@ final class ServerPool implements LeaseHolder {
         }
         dispatcher.listenRestore().updateIfPending();
         if (session.status().dedicated()) {
-            connections.dropIf(server -> server.owner() == session);
+            connections.dropIf(server -> session.equals(server.owner()));
         }
         activity.left(session.status());
         if (sessions.isEmpty()) {

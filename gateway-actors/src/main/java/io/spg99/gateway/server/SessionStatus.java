@@ -136,7 +136,7 @@ final class SessionStatus {
                 && (carried.held().isEmpty() || protocol.pinnedOnlyByListen());
     }
 
-    /** Whether a sleeping database must wake for this session. A listener is no reason, as no client could notify it. */
+    /** Whether a sleeping database must wake for this session. It need not for a listener, as nothing notifies. */
     boolean wakesDatabase() {
         return counted && !onlyWantsToListen();
     }

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names that a client has given to prepared statements. They change when a message is passed on, and change back if the backend
- * refuses it or passes over it.
+ * The names that a client has given to prepared statements. They change when a message is forwarded, and change back if
+ * the backend refuses or skips it.
  */
 final class StatementNames {
 
@@ -76,7 +76,7 @@ final class StatementNames {
     /** Statements that can be prepared on no other server connection. */
     private int uncarried;
 
-    /** Number of what is between two Syncs, or Queries: after an error the backend passes over the rest of it, and no more. */
+    /** Numbers the messages up to a Sync or a Query. After an error the backend skips only the rest of that batch. */
     private int batch;
 
     StatementNames(StatementCache statements) {
@@ -88,8 +88,8 @@ final class StatementNames {
         return names.get(name);
     }
 
-    /** There is one that can be prepared nowhere else. */
-    boolean hold() {
+    /** Whether a statement exists that cannot be prepared on another server connection. */
+    boolean anyUncarried() {
         return uncarried > 0;
     }
 
@@ -97,7 +97,7 @@ final class StatementNames {
         batch++;
     }
 
-    /** What has to be answered before anybody knows what a name means; empty if that is known, or sure as long as the batch lasts. */
+    /** The answer on which the meaning of a name depends; empty if there is none, or it belongs to this batch. */
     Optional<Awaited> uncertain(String name) {
         Change last = changes.isEmpty() ? null : changes.get(name);
         return last == null || last.madeIn == batch ? Optional.empty() : Optional.of(last.answer);

@@ -1,6 +1,8 @@
 package io.spg99.gateway.server;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The phase of a client session, and the server connection that it has. The phase changes only in {@link #become}.
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class SessionState {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SessionState.class);
 
     enum Phase {
         /** The client's channel is moving to the pool's event loop. */
@@ -84,7 +88,11 @@ final class SessionState {
     /** @throws IllegalStateException if the table has no such transition, which is a bug in the Gateway */
     void become(Phase next) {
         if (next != phase && !phase.mayBecome(next)) {
-            throw new IllegalStateException("cannot change the phase of a session: from=" + phase + " to=" + next);
+            IllegalStateException bug =
+                    new IllegalStateException("cannot change the phase of a session: from=" + phase + " to=" + next);
+            // Netty's handlers take an exception for a broken connection, and log it only at DEBUG.
+            LOG.error("a client session ends because of a bug in the Gateway", bug);
+            throw bug;
         }
         if (next == Phase.WAITING && phase != Phase.JOINING) {
             waitingSinceNanos = System.nanoTime();

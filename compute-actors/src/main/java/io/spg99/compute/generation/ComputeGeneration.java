@@ -241,7 +241,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
     /** In the line of starts, and later in that of chores. */
-    private Optional<StartLine.Place> place = Optional.empty();
+    private Optional<StartQueue.Ticket> place = Optional.empty();
 
     private State state = State.WAITING;
     private Optional<PostgresProcess> process = Optional.empty();
@@ -370,7 +370,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
-        if (!inLine || join(node.line(), since)) {
+        if (!inLine || join(node.startQueue(), since)) {
             prepare();
         } else {
             timers.startTimerWithFixedDelay(Timer.IN_LINE, InLine.INSTANCE, Duration.ZERO, IN_LINE_INTERVAL);
@@ -378,11 +378,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** @return true if it need not wait for {@link ItsTurn} */
-    private boolean join(StartLine line, Instant since) {
+    private boolean join(StartQueue line, Instant since) {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        StartLine.Place taken = line.join(since, () -> self.tell(ItsTurn.INSTANCE));
+        StartQueue.Ticket taken = line.join(since, () -> self.tell(ItsTurn.INSTANCE));
         place = Optional.of(taken);
-        return taken.isStarting();
+        return taken.isAdmitted();
     }
 
     private Behavior<GenerationCommand> onInLine() {
@@ -406,7 +406,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Others may start meanwhile, or instead. */
     private Behavior<GenerationCommand> leavePlace() {
         timers.cancel(Timer.PLACE);
-        place.ifPresent(StartLine.Place::over);
+        place.ifPresent(StartQueue.Ticket::release);
         return this;
     }
 
@@ -612,7 +612,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onMeasure() {
         usedSinceLook = true;
         // It takes a session: where many have just started, that is one of the chores.
-        measureLater = choresDue && (node.line().isBusy() || node.chores().isBusy());
+        measureLater = choresDue
+                && (node.startQueue().hasWaiters() || node.deferredTasks().hasWaiters());
         if (!measureLater) {
             measure();
         }
@@ -681,10 +682,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (state != State.SERVING) {
             return this;
         }
-        if (node.line().isBusy() && putOff < CHORES_PUT_OFF) {
+        if (node.startQueue().hasWaiters() && putOff < CHORES_PUT_OFF) {
             putOff++;
             timers.startSingleTimer(Timer.CHORES, ChoresDue.INSTANCE, CHORES_LATER);
-        } else if (join(node.chores(), launchedAt)) {
+        } else if (join(node.deferredTasks(), launchedAt)) {
             doChores();
         }
         return this;
@@ -1205,7 +1206,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** The owner or the whole system stopped: no time for an orderly end. */
     private Behavior<GenerationCommand> onPostStop() {
-        place.ifPresent(StartLine.Place::over);
+        place.ifPresent(StartQueue.Ticket::release);
         if (!removing) {
             steps.values().forEach(BlockingStep::cancel);
             process.ifPresent(PostgresProcess::kill);

@@ -121,9 +121,9 @@ public class ComputeNode implements AutoCloseable {
 
     private final ServerConfiguration configuration;
     private final SpareServers spares;
-    private final StartLine line;
-    private final StartLine chores =
-            new StartLine(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
+    private final StartQueue startQueue;
+    private final StartQueue deferredTasks =
+            new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
     private final Optional<Cgroups> limits = Cgroups.ofThisProcess();
 
     /**
@@ -151,7 +151,7 @@ public class ComputeNode implements AutoCloseable {
         this.blocking = blocking;
         this.clock = clock;
         this.settings = settings;
-        this.line = new StartLine(settings.startsAtOnce());
+        this.startQueue = new StartQueue(settings.startsAtOnce());
         for (Path directory : List.of(binaries.home(), this.run)) {
             if (!user.canReach(directory)) {
                 throw new IOException(
@@ -197,13 +197,13 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /** Where those wait that are to start here. */
-    StartLine line() {
-        return line;
+    StartQueue startQueue() {
+        return startQueue;
     }
 
     /** Where those wait that have started, with what they have left for later. */
-    StartLine chores() {
-        return chores;
+    StartQueue deferredTasks() {
+        return deferredTasks;
     }
 
     ComputeSettings settings() {

@@ -101,22 +101,22 @@ class ComputeGenerationTest {
     void givenOthersAtTheirChores_whenOneHasStarted_thenItServesAndAutovacuumWaitsForItsTurn() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
         ComputeNode node = database.node();
-        List<StartLine.Place> others = new ArrayList<>();
-        while (!node.chores().isBusy()) {
-            others.add(node.chores().join(Instant.EPOCH, () -> {}));
+        List<StartQueue.Ticket> others = new ArrayList<>();
+        while (!node.deferredTasks().hasWaiters()) {
+            others.add(node.deferredTasks().join(Instant.EPOCH, () -> {}));
         }
-        others.removeLast().over();
+        others.removeLast().release();
 
         TestDatabase.Run generation = database.start(2, node);
         try (Connection agent =
                 AgentSession.open(generation.configured().writer().socket().orElseThrow())) {
             String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'autovacuum launcher'";
-            await().until(node.chores()::isBusy);
+            await().until(node.deferredTasks()::hasWaiters);
             assertEquals("0", ask(agent, launchers));
-            others.getFirst().over();
+            others.getFirst().release();
             await().until(() -> ask(agent, launchers).equals("1"));
         }
-        await("its place is free again").until(node.chores().join(Instant.EPOCH, () -> {})::isStarting);
+        await("its place is free again").until(node.deferredTasks().join(Instant.EPOCH, () -> {})::isAdmitted);
         generation.stop();
     }
 
@@ -126,7 +126,7 @@ class ComputeGenerationTest {
         TestDatabase second = new TestDatabase(KIT);
         first.settings = first.settings.withStartsAtOnce(1);
         ComputeNode node = first.node();
-        StartLine.Place taken = node.line().join(Instant.EPOCH, () -> {});
+        StartQueue.Ticket taken = node.startQueue().join(Instant.EPOCH, () -> {});
 
         TestDatabase.Run one = first.start(2, node);
         TestDatabase.Run other = second.start(2, node);
@@ -135,10 +135,10 @@ class ComputeGenerationTest {
         other.actor.tell(GenerationCommand.Kill.INSTANCE);
         assertFalse(other.ended().orderly());
         assertFalse(Files.exists(first.run.resolve(first.id)), "it has nothing yet");
-        taken.over();
+        taken.release();
 
         assertTrue(one.configured().phases().containsKey("line"));
-        assertTrue(node.line().join(Instant.EPOCH, () -> {}).isStarting(), "its place is free again");
+        assertTrue(node.startQueue().join(Instant.EPOCH, () -> {}).isAdmitted(), "its place is free again");
         assertTrue(one.stop().orderly());
     }
 }

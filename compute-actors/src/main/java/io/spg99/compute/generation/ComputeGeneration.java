@@ -267,7 +267,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** True if a candidate goes on where this generation ends. */
     private boolean handedOver;
 
-    private final Attention attention = new Attention();
+    private final PollInterval pollInterval = new PollInterval();
 
     /** As the timer for looks at the server was set; zero before it serves. */
     private Duration lookInterval = Duration.ZERO;
@@ -751,7 +751,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private Behavior<GenerationCommand> onAttend() {
         if (state == State.SERVING) {
-            lookEvery(attention.wanted());
+            lookEvery(pollInterval.reset());
         }
         return this;
     }
@@ -763,7 +763,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
         usage = sampled.usage();
         usage.ifPresent(now -> {
-            lookEvery(attention.saw(now.cpu()));
+            lookEvery(pollInterval.afterSample(now.cpu()));
             owner.tell(new GenerationEvent.Load(
                     spec.generation(),
                     now.cpu(),
@@ -998,7 +998,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void serve() {
         timers.cancel(Timer.DEADLINE);
-        lookEvery(Attention.OFTEN);
+        lookEvery(PollInterval.ACTIVE);
         timers.startTimerWithFixedDelay(Timer.STATEMENTS, StatementsDue.INSTANCE, STATEMENTS_INTERVAL);
         if (!spec.prepareOnly()) {
             choresDue = true;

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class AttentionTest {
+class PollIntervalTest {
 
-    private final Attention attention = new Attention();
+    private final PollInterval pollInterval = new PollInterval();
 
     private List<Duration> looks(long... cpuMillis) {
         return LongStream.of(cpuMillis)
-                .mapToObj(used -> attention.saw(Duration.ofMillis(used)))
+                .mapToObj(used -> pollInterval.afterSample(Duration.ofMillis(used)))
                 .toList();
     }
 
@@ -29,7 +29,7 @@ class AttentionTest {
     @Test
     void aServerThatIsWanted_isLookedAtOftenForSomeTime() {
         looks(10, 10, 10, 10);
-        assertEquals(Duration.ofSeconds(1), attention.wanted());
+        assertEquals(Duration.ofSeconds(1), pollInterval.reset());
         assertEquals(List.of(Duration.ofSeconds(1), Duration.ofSeconds(1)), looks(10, 10));
         assertEquals(List.of(Duration.ofSeconds(10)), looks(10));
     }

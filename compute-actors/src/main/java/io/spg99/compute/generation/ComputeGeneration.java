@@ -174,7 +174,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private record Launched(PostgresProcess process, int port) implements Internal {}
 
-    private record FarewellReady(Farewell farewell) implements Internal {}
+    private record FarewellReady(FinalCommit farewell) implements Internal {}
 
     private record Kept(ComputeNode.Logins logins) implements Internal {}
 
@@ -279,7 +279,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private boolean usedSinceLook;
 
     /** Since the last PrepareHandOver. */
-    private Optional<Farewell> farewell = Optional.empty();
+    private Optional<FinalCommit> farewell = Optional.empty();
 
     /** See {@link #doChores}. */
     private boolean choresDue;
@@ -544,10 +544,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onPrepareHandOver() {
         if (state == State.SERVING && !steps.containsKey(Step.FAREWELL)) {
             WriterAddress address = writer.orElseThrow();
-            Optional<Farewell> before = farewell;
+            Optional<FinalCommit> before = farewell;
             Consumer<WriterAddress> lastLook = lastLook();
             start(Step.FAREWELL, () -> {
-                before.ifPresent(Farewell::close);
+                before.ifPresent(FinalCommit::close);
                 lastLook.accept(address); // when it hands over, clients wait
                 return new FarewellReady(node.farewell(spec, address));
             });
@@ -784,10 +784,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onHandOver() {
         handedOver = true;
         if (state == State.SERVING && farewell.isPresent()) {
-            Farewell last = farewell.get();
+            FinalCommit last = farewell.get();
             stopRequested = true;
             end("handed over");
-            runStep(Step.LAST_WAL, last::say);
+            runStep(Step.LAST_WAL, last::commit);
             return this;
         }
         return onStop();
@@ -1132,9 +1132,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> remove() {
         removing = true;
         Optional<WalProvider.Following> incoming = following;
-        Optional<Farewell> said = farewell;
+        Optional<FinalCommit> said = farewell;
         start(Step.REMOVE, () -> {
-            said.ifPresent(Farewell::close);
+            said.ifPresent(FinalCommit::close);
             incoming.ifPresent(WalProvider.Following::stop);
             return new Removed(node.remove(spec, !handedOver));
         });
@@ -1211,9 +1211,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             steps.values().forEach(BlockingStep::cancel);
             process.ifPresent(PostgresProcess::kill);
             Optional<WalProvider.Following> incoming = following;
-            Optional<Farewell> said = farewell;
+            Optional<FinalCommit> said = farewell;
             BlockingStep.start(node.blocking(), () -> {
-                said.ifPresent(Farewell::close);
+                said.ifPresent(FinalCommit::close);
                 incoming.ifPresent(WalProvider.Following::stop);
                 return node.remove(spec, false);
             });

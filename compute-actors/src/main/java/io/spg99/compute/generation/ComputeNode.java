@@ -620,8 +620,8 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /** Step: gets ready for a handoff that may come soon. */
-    Farewell farewell(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return Farewell.open(spec, writer.socket().orElseThrow());
+    FinalCommit farewell(GenerationSpec spec, WriterAddress writer) throws SQLException {
+        return FinalCommit.open(spec, writer.socket().orElseThrow());
     }
 
     /** What a server's processes use; does not block for long. */

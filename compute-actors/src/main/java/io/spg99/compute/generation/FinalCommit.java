@@ -11,38 +11,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A writer's way to the last of its WAL, for a handoff: clients wait while it is gone, so whatever can be done ahead is, a connection
- * whose backend has what it needs in its caches included. Everything here blocks.
+ * The commit that brings a writer's last WAL to the quorum in a handoff. Clients wait during that commit, so its
+ * connection is opened, and its backend's caches are filled, in advance. Every method blocks.
  */
-final class Farewell implements AutoCloseable {
+final class FinalCommit implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Farewell.class);
+    private static final Logger LOG = LoggerFactory.getLogger(FinalCommit.class);
 
     private static final String OLDEST_TRANSACTION = """
             SELECT (extract(epoch FROM max(clock_timestamp() - xact_start)) * 1000)::bigint FROM pg_stat_activity
             WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()""";
 
-    /** A commit that waits for two Safekeepers: they have all WAL before it then, that of asynchronous commits included. */
+    /** This commit waits for two Safekeepers. They then have all earlier WAL, including asynchronous commits. */
     private static final String LAST =
             "SET synchronous_commit = on; SELECT pg_logical_emit_message(true, 'spg99', 'the end')";
 
     private final Connection connection;
     private final Optional<Duration> oldestTransaction;
 
-    private Farewell(Connection connection, Optional<Duration> oldestTransaction) {
+    private FinalCommit(Connection connection, Optional<Duration> oldestTransaction) {
         this.connection = connection;
         this.oldestTransaction = oldestTransaction;
     }
 
     /** @param socket the server's Unix socket */
-    static Farewell open(GenerationSpec spec, Path socket) throws SQLException {
+    static FinalCommit open(GenerationSpec spec, Path socket) throws SQLException {
         Connection connection = ManagedConfiguration.connectToSettle(spec, socket);
         try (Statement statement = connection.createStatement()) {
             ManagedConfiguration.sequences(connection);
             try (ResultSet row = statement.executeQuery(OLDEST_TRANSACTION)) {
                 row.next();
                 long millis = row.getLong(1);
-                return new Farewell(
+                return new FinalCommit(
                         connection, row.wasNull() ? Optional.empty() : Optional.of(Duration.ofMillis(millis)));
             }
         } catch (SQLException | RuntimeException e) {
@@ -51,17 +51,17 @@ final class Farewell implements AutoCloseable {
         }
     }
 
-    /** For how long a client's transaction had been running when this was opened; empty if none was. */
+    /** The age of the oldest client transaction when the connection was opened; empty if none was running. */
     Optional<Duration> oldestTransaction() {
         return oldestTransaction;
     }
 
     /**
-     * Nobody uses the writer any more.
+     * Settles the sequences and commits. No client may use the writer any more.
      *
-     * @throws SQLException if it is not sure that two Safekeepers have everything
+     * @throws SQLException if it is not certain that two Safekeepers have everything
      */
-    void say() throws SQLException {
+    void commit() throws SQLException {
         try {
             ManagedConfiguration.settleSequences(connection, ManagedConfiguration.sequences(connection));
         } catch (SQLException e) {

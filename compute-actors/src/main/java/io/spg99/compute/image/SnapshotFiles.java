@@ -112,18 +112,18 @@ public final class SnapshotFiles implements StartFiles {
         return known;
     }
 
-    private EstateStore estates(TimelineBase base) {
-        return new EstateStore(objects, base.timeline(), caches);
+    private ShutdownStateStore shutdownStates(TimelineBase base) {
+        return new ShutdownStateStore(objects, base.timeline(), caches);
     }
 
     @Override
     public Estate estate(TimelineBase base, int parent, Lsn end) throws IOException {
-        return estates(base).read(parent, end);
+        return shutdownStates(base).read(parent, end);
     }
 
     @Override
     public void inherit(Estate estate, Path pgdata) throws IOException {
-        EstateStore.give(estate.files(), pgdata, user, caches);
+        ShutdownStateStore.restore(estate.files(), pgdata, user, caches);
     }
 
     @Override
@@ -163,8 +163,8 @@ public final class SnapshotFiles implements StartFiles {
         PgControl control = PgControl.read(pgdata);
         if (control.systemIdentifier() == base.systemIdentifier()
                 && control.checkpoint().isAfter(base.end())) {
-            estates(base)
-                    .take(
+            shutdownStates(base)
+                    .save(
                             control.timeline(),
                             control.shutdownEnd(),
                             PgWalDirectory.shutdownCheckpoint(pgdata, control),

@@ -45,7 +45,7 @@ class GoldenObjectsTest {
         objects.putIfAbsent(
                 "timelines/" + TIMELINE + "/estate/0000000002000000-00000003", golden("estate-" + format + ".tar.zst"));
 
-        Estate estate = new EstateStore(objects, TIMELINE, Optional.empty()).read(3, END);
+        Estate estate = new ShutdownStateStore(objects, TIMELINE, Optional.empty()).read(3, END);
 
         Map<String, String> files = new TreeMap<>();
         estate.files().forEach((name, content) -> files.put(name, new String(content, StandardCharsets.UTF_8)));

@@ -26,14 +26,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What writers that stopped in order leave: the statistics file, which PostgreSQL writes when it shuts down, relation cache files, which
- * the first connection would have to make anew, the free space maps that changed, which are not in the WAL, and the end of the
- * WAL, so that the next start need not ask a Safekeeper. One object, {@code timelines/<id>/estate/<end>-<generation>}, of use to a
- * generation that begins at exactly that end of the WAL and to no other.
+ * Saves the state of a cleanly stopped writer in object storage, and restores it for the next generation. It has:
+ *
+ * <ul>
+ *   <li>the statistics file, which PostgreSQL writes when it shuts down;
+ *   <li>the relation cache files, which the first connection would otherwise have to rebuild;
+ *   <li>the free space maps that changed, which are not in the WAL;
+ *   <li>the end of the WAL, so that the next start need not ask a Safekeeper.
+ * </ul>
+ *
+ * The state is one object, {@code timelines/<id>/estate/<end>-<generation>}. Only a generation that begins at exactly
+ * that end of the WAL can use it.
  */
-final class EstateStore {
+final class ShutdownStateStore {
 
-    private static final Logger LOG = LoggerFactory.getLogger(EstateStore.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ShutdownStateStore.class);
 
     private static final String STATISTICS = "pg_stat/pgstat.stat";
     private static final Pattern RELATION_CACHE = Pattern.compile("(base/[0-9]+|global)/pg_internal\\.init");
@@ -56,7 +63,7 @@ final class EstateStore {
     private final String prefix;
     private final Optional<ReadThroughCaches> caches;
 
-    EstateStore(ObjectStore objects, TimelineId timeline, Optional<ReadThroughCaches> caches) {
+    ShutdownStateStore(ObjectStore objects, TimelineId timeline, Optional<ReadThroughCaches> caches) {
         this.objects = objects;
         this.caches = caches;
         this.prefix = "timelines/" + timeline + "/estate/";
@@ -70,7 +77,7 @@ final class EstateStore {
      * @param end where the WAL of the writer, {@code generation}, ends that has shut down in {@code pgdata}
      * @param wal its last bytes
      */
-    void take(int generation, Lsn end, byte[] wal, Path pgdata) throws IOException {
+    void save(int generation, Lsn end, byte[] wal, Path pgdata) throws IOException {
         String key = key(generation, end);
         List<String> before = objects.list(prefix);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -200,7 +207,7 @@ final class EstateStore {
         return new Estate(files, new Lsn(end.value() - wal.length), wal);
     }
 
-    static void give(Map<String, byte[]> files, Path pgdata, OsUser user, Optional<ReadThroughCaches> caches)
+    static void restore(Map<String, byte[]> files, Path pgdata, OsUser user, Optional<ReadThroughCaches> caches)
             throws IOException {
         for (Map.Entry<String, byte[]> entry : files.entrySet()) {
             String name = entry.getKey();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What one generation leaves to the next, when it is much. */
-class EstateStoreTest {
+class ShutdownStateStoreTest {
 
     private static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");
     private static final Lsn END = new Lsn(0x2000000);
@@ -51,8 +51,8 @@ class EstateStoreTest {
 
     @Test
     void givenLargeStatisticsAndALargeFreeSpaceMap_whenInherited_thenOnlyThatMapIsMissing() throws IOException {
-        EstateStore estates =
-                new EstateStore(new LocalObjectStore(root.resolve("objects")), TIMELINE, Optional.empty());
+        ShutdownStateStore shutdownStates =
+                new ShutdownStateStore(new LocalObjectStore(root.resolve("objects")), TIMELINE, Optional.empty());
         Path before = directory("before");
         byte[] statistics = write(before.resolve("pg_stat/pgstat.stat"), 17 * MEGABYTE);
         byte[] map = write(before.resolve("base/5/16384_fsm"), 3 * MEGABYTE);
@@ -60,10 +60,10 @@ class EstateStoreTest {
         byte[] shared = write(before.resolve("global/1260_fsm"), MEGABYTE);
 
         byte[] wal = {1, 2, 3, 4};
-        estates.take(3, END, wal, before);
+        shutdownStates.save(3, END, wal, before);
         Path after = directory("after");
-        Estate estate = estates.read(3, END);
-        EstateStore.give(estate.files(), after, SELF, Optional.empty());
+        Estate estate = shutdownStates.read(3, END);
+        ShutdownStateStore.restore(estate.files(), after, SELF, Optional.empty());
 
         assertArrayEquals(statistics, Files.readAllBytes(after.resolve("pg_stat/pgstat.stat")));
         assertArrayEquals(map, Files.readAllBytes(after.resolve("base/5/16384_fsm")));
@@ -78,13 +78,13 @@ class EstateStoreTest {
     @Test
     void givenOneWrongBitAnywhere_whenRead_thenItIsWhatWasLeftOrNothing() throws IOException {
         LocalObjectStore objects = new LocalObjectStore(root.resolve("objects"));
-        EstateStore estates = new EstateStore(objects, TIMELINE, Optional.empty());
+        ShutdownStateStore shutdownStates = new ShutdownStateStore(objects, TIMELINE, Optional.empty());
         Path before = directory("before");
         byte[] statistics = write(before.resolve("pg_stat/pgstat.stat"), 700);
         byte[] cache = new byte[2000]; // compresses to almost nothing: a wrong bit changes much of it
         Files.write(before.resolve("base/5/pg_internal.init"), cache);
         byte[] wal = {1, 2, 3, 4};
-        estates.take(3, END, wal, before);
+        shutdownStates.save(3, END, wal, before);
         String key = objects.list("timelines/").getFirst();
         byte[] sound = objects.open(key).readAllBytes();
 
@@ -96,7 +96,7 @@ class EstateStoreTest {
             damaged[bit / 8] ^= (byte) (1 << (bit % 8));
             Files.write(root.resolve("objects").resolve(key), damaged); // not synced, as thousands of them are written
 
-            Estate estate = estates.read(3, END);
+            Estate estate = shutdownStates.read(3, END);
 
             if (estate.files().isEmpty()) {
                 refused++;
@@ -113,11 +113,11 @@ class EstateStoreTest {
     @Test
     void givenAnEstateOfFormat1_whenRead_thenWhatCannotBeCheckedOtherwiseIsLeftOut() throws IOException {
         LocalObjectStore objects = new LocalObjectStore(root.resolve("objects"));
-        EstateStore estates = new EstateStore(objects, TIMELINE, Optional.empty());
+        ShutdownStateStore shutdownStates = new ShutdownStateStore(objects, TIMELINE, Optional.empty());
         Path before = directory("before");
         byte[] statistics = write(before.resolve("pg_stat/pgstat.stat"), 700);
         write(before.resolve("base/5/pg_internal.init"), 700);
-        estates.take(3, END, new byte[] {1, 2, 3, 4}, before);
+        shutdownStates.save(3, END, new byte[] {1, 2, 3, 4}, before);
         String key = objects.list("timelines/").getFirst();
         byte[] content;
         try (CheckedZstd.Content in = CheckedZstd.open(objects.open(key))) {
@@ -127,7 +127,7 @@ class EstateStoreTest {
         objects.delete(key);
         objects.putIfAbsent(key, Zstd.compress(content));
 
-        Estate estate = estates.read(3, END);
+        Estate estate = shutdownStates.read(3, END);
 
         assertEquals(Set.of("pg_stat/pgstat.stat"), estate.files().keySet());
         assertArrayEquals(statistics, estate.files().get("pg_stat/pgstat.stat"));

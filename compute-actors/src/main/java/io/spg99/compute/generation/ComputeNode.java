@@ -648,7 +648,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** Step, now and then while the generation is used. */
     GenerationEvent.Figures measure(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return ServerFigures.ask(
+        return ServerStatistics.read(
                 spec, writer.socket().orElseThrow(), images.cache(pgdata(spec)).orElse(ReadThroughFigures.NONE));
     }
 

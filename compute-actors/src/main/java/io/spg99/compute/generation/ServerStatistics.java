@@ -10,28 +10,29 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What a server counts itself, asked with one statement. */
-final class ServerFigures {
+/** Reads a server's cumulative statistics with one query. */
+final class ServerStatistics {
 
-    /** A server that takes longer has other things to do. */
+    /** A server that takes longer is busy, and its clients come first. */
     private static final int LIMIT_MILLIS = 3_000;
 
     /** A commit waits for the second of three Safekeepers. PostgreSQL forgets what they took when nothing is written any more. */
-    private static final String ASK = """
+    private static final String QUERY = """
             SELECT d.xact_commit, d.xact_rollback, d.blks_hit, d.blks_read, d.numbackends, pg_current_wal_lsn() - '0/0',
                 (SELECT extract(epoch FROM flush_lag) FROM pg_stat_replication WHERE flush_lag IS NOT NULL
                  ORDER BY flush_lag OFFSET 1 LIMIT 1)
             FROM pg_stat_database d WHERE d.datname = ?""";
 
-    private ServerFigures() {}
+    private ServerStatistics() {}
 
     /** Blocks. */
-    static GenerationEvent.Figures ask(GenerationSpec spec, Path socket, ReadThroughFigures cache) throws SQLException {
+    static GenerationEvent.Figures read(GenerationSpec spec, Path socket, ReadThroughFigures cache)
+            throws SQLException {
         try (Connection connection = AgentSession.open(socket)) {
             connection.setNetworkTimeout(Runnable::run, LIMIT_MILLIS);
-            try (PreparedStatement ask = connection.prepareStatement(ASK)) {
-                ask.setString(1, spec.databaseName());
-                try (ResultSet row = ask.executeQuery()) {
+            try (PreparedStatement query = connection.prepareStatement(QUERY)) {
+                query.setString(1, spec.databaseName());
+                try (ResultSet row = query.executeQuery()) {
                     if (!row.next()) {
                         throw new SQLException("the owner's database has no statistics");
                     }

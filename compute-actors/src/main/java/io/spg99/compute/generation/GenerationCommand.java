@@ -17,7 +17,7 @@ public sealed interface GenerationCommand extends ComputeMessage {
      */
     record TakeOver(Recovery recovery) implements GenerationCommand {}
 
-    /** A candidate is about to be prepared: what this one has hot is put down for it. No answer. */
+    /** Store the prewarm list for a candidate that is about to be prepared. No answer. */
     enum ShareHot implements GenerationCommand {
         INSTANCE
     }
@@ -30,12 +30,12 @@ public sealed interface GenerationCommand extends ComputeMessage {
     /** A snapshot that ends there was published: the database is told. */
     record SnapshotPublished(Lsn end) implements GenerationCommand {}
 
-    /** Somebody has had no answer from it. If it answers nobody it is ended, as after a crash. No answer. */
+    /** Probe the server, which has left a request unanswered. If the probe times out, it is ended. No answer. */
     enum Look implements GenerationCommand {
         INSTANCE
     }
 
-    /** Somebody uses it, while its last {@link GenerationEvent.Load} is not of this second: more are to come soon. */
+    /** Sample the load often again: the server is in use, but its last {@link GenerationEvent.Load} is old. */
     enum Attend implements GenerationCommand {
         INSTANCE
     }
@@ -46,8 +46,8 @@ public sealed interface GenerationCommand extends ComputeMessage {
     }
 
     /**
-     * Somebody looks at the tenant's statements. Answers, if it serves: {@link GenerationEvent.Executed}, if there is anything new, then
-     * {@link GenerationEvent.Running}.
+     * Poll the tenant's statements. Answers, if it serves: {@link GenerationEvent.Executed}, if there is anything new,
+     * then {@link GenerationEvent.Running}.
      *
      * @param cancel ids of {@link RunningStatement}s that are to end
      */

@@ -16,7 +16,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
 
     int generation();
 
-    /** Others start before it; said again every few seconds. Its time has not begun. */
+    /** The generation waits in the start queue, and its deadlines have not begun. Repeated every few seconds. */
     record InLine(int generation) implements GenerationEvent {}
 
     /** PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach. */
@@ -99,8 +99,8 @@ public sealed interface GenerationEvent extends ComputeMessage {
     }
 
     /**
-     * What the server counts, in answer to {@link GenerationCommand.Measure}. A server that has begun without its predecessor's
-     * statistics counts from zero.
+     * The server's cumulative statistics, in answer to {@link GenerationCommand.Measure}. A server that has begun
+     * without its predecessor's statistics counts from zero.
      *
      * @param commits           of the owner's database, as rollbacks and blocks are
      * @param bufferReads       blocks that were not in PostgreSQL's buffers

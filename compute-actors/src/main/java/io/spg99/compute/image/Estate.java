@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * What a writer that stopped in order leaves to the next one.
+ * The shutdown state of a writer: the files and WAL that a clean stop saves for a warm start of the next generation.
  *
  * @param files what it does not write to the WAL, by path: cumulative statistics, relation cache files, free space maps
  * @param from  where {@code wal} begins

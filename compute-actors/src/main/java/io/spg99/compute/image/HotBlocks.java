@@ -15,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which blocks a generation has read: one object, {@code timelines/<id>/hot/<generation>-<number>}, written at its
- * end and for each candidate. A line for each
- * range: its file, first block, number of blocks; those of the start, an empty line, all. It is advice: anything it says may be
- * wrong by the time it is followed.
+ * The prewarm list: the blocks that a generation has read. It is one object,
+ * {@code timelines/<id>/hot/<generation>-<number>}, written at the generation's end and for each candidate. Each line
+ * is a range: file, first block, number of blocks. The ranges read during the start come first, then an empty line,
+ * then all ranges. The list is only a hint, and may be out of date when it is used.
  */
 final class HotBlocks {
 

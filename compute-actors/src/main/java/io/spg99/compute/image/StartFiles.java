@@ -47,10 +47,10 @@ public interface StartFiles {
         void lay(Path pgdata) throws IOException;
     }
 
-    /** What the last writer left, if generation {@code parent} has ended in order at exactly {@code end}. Blocks. */
+    /** Loads the shutdown state, if generation {@code parent} stopped cleanly at exactly {@code end}. Blocks. */
     Estate estate(TimelineBase base, int parent, Lsn end) throws IOException;
 
-    /** Brings the files of an {@link #estate} to {@code pgdata}, which has everything else. Blocks. */
+    /** Restores the files of a shutdown state to {@code pgdata}, which has all other files. Blocks. */
     void inherit(Estate estate, Path pgdata) throws IOException;
 
     /**
@@ -71,16 +71,16 @@ public interface StartFiles {
      */
     void advance(Path pgdata, Lsn published, RunningTransactions running) throws IOException;
 
-    /** A candidate will start beside the server over {@code pgdata}: what that has hot is put down for it. Does not block. */
+    /** Stores the prewarm list of the server over {@code pgdata} for its successor. Does not block. */
     void share(Path pgdata);
 
-    /** The server over {@code pgdata} follows a writer: what that has hot is fetched. Does not block. */
+    /** Prewarms the standby over {@code pgdata} with the hot blocks of the writer it follows. Does not block. */
     void following(Path pgdata);
 
     /** What the cache of {@code pgdata} has done; empty if nothing of it is read through. */
     Optional<ReadThroughFigures> cache(Path pgdata);
 
-    /** Keeps that of a writer that has shut down in order, and whose WAL ends with its shutdown checkpoint. Blocks. */
+    /** Saves the shutdown state of a cleanly stopped writer, whose WAL ends with its shutdown checkpoint. Blocks. */
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
 
     /**

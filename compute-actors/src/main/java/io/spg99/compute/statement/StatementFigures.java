@@ -1,7 +1,7 @@
 package io.spg99.compute.statement;
 
 /**
- * What the executions of one normalised statement took, since it was last told.
+ * The execution statistics of one normalised statement since they were last reported.
  *
  * @param id          PostgreSQL's: the same in each generation
  * @param text        with {@code $1} in the place of each constant; without secrets

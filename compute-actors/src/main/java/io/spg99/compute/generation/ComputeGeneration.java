@@ -603,7 +603,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void tellLog() {
-        for (List<LogLine> lines = node.takeLog(spec); !lines.isEmpty(); lines = node.takeLog(spec)) {
+        for (List<LogLine> lines = node.logs().take(spec);
+                !lines.isEmpty();
+                lines = node.logs().take(spec)) {
             owner.tell(new GenerationEvent.Logged(spec.generation(), lines));
         }
     }
@@ -1008,7 +1010,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         ActorRef<GenerationCommand> self = getContext().getSelf();
         node.serving(
                 spec,
-                new ComputeNode.Watcher(() -> self.tell(LoginsChanged.INSTANCE), () -> self.tell(HasLogged.INSTANCE)));
+                new ServerLogs.Listener(() -> self.tell(LoginsChanged.INSTANCE), () -> self.tell(HasLogged.INSTANCE)));
         tellLog();
         owner.tell(new GenerationEvent.Configured(
                 spec.generation(),

@@ -2,8 +2,6 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.StartFiles;
-import io.spg99.compute.log.LogLine;
-import io.spg99.compute.log.TenantLog;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
@@ -19,7 +17,6 @@ import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.socket.FreePort;
-import io.spg99.storage.socket.UnixSocket;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
@@ -89,17 +86,8 @@ public class ComputeNode implements AutoCloseable {
     /** For a candidate's word that it has replayed everything; some positions, at the end of a page, it never names. */
     private static final Duration REPLAY_WAIT = Duration.ofMillis(100);
 
-    /** In the run directory; no database id begins like this. */
-    private static final String TLS_DIRECTORY = ".tls";
-
-    /** In the run directory; nor like this. */
-    private static final String SPARE_DIRECTORY = ".spare";
-
     /** For an answer to somebody who only connects. */
     private static final Duration LOOK_LIMIT = Duration.ofSeconds(20);
-
-    /** In PGDATA: names the socket directory where that is not PGDATA itself. */
-    private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
 
     private final PostgresBinaries binaries;
     private final OsUser user;
@@ -107,20 +95,16 @@ public class ComputeNode implements AutoCloseable {
     /** Directories of generations that may have processes. */
     private final Set<Path> running = ConcurrentHashMap.newKeySet();
 
-    private final Path run;
+    private final RunDirectory run;
     private final WalProvider wal;
     private final Executor blocking;
     private final Clock clock;
     private final ComputeSettings settings;
     private final Optional<Path> guard;
-    /** Of generations that serve. */
-    private final Map<Path, Watcher> watchers = new ConcurrentHashMap<>();
-
-    /** What the servers of generations have logged for their tenants. */
-    private final Map<Path, TenantLog> tenantLogs = new ConcurrentHashMap<>();
 
     private final ServerConfiguration configuration;
     private final SpareServers spares;
+    private final ServerLogs logs;
     private final StartQueue startQueue;
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
@@ -146,20 +130,21 @@ public class ComputeNode implements AutoCloseable {
         this.binaries = binaries;
         this.user = user;
         this.images = images;
-        this.run = FileTree.makeOpen(run.toAbsolutePath()).toRealPath();
+        RunDirectory runDirectory = new RunDirectory(run, user);
+        this.run = runDirectory;
         this.wal = wal;
         this.blocking = blocking;
         this.clock = clock;
         this.settings = settings;
         this.startQueue = new StartQueue(settings.startsAtOnce());
-        for (Path directory : List.of(binaries.home(), this.run)) {
+        for (Path directory : List.of(binaries.home(), runDirectory.root())) {
             if (!user.canReach(directory)) {
                 throw new IOException(
                         "PostgreSQL's user cannot reach a directory it needs: user=" + user.name() + " directory="
                                 + directory + "; make all its parents accessible (mode 755) or use another place");
             }
         }
-        Path tlsDirectory = this.run.resolve(TLS_DIRECTORY);
+        Path tlsDirectory = runDirectory.tls();
         if (!Files.isDirectory(tlsDirectory)) {
             user.createPrivateDirectory(tlsDirectory);
         }
@@ -175,7 +160,8 @@ public class ComputeNode implements AutoCloseable {
                 .flatMap(Optional::stream)
                 .toList();
         this.configuration = new ServerConfiguration(settings, user, preloaded, TlsFiles.copy(tls, tlsDirectory, user));
-        this.spares = new SpareServers(this.run.resolve(SPARE_DIRECTORY), this::launchSpare, this::removeDirectory);
+        this.logs = new ServerLogs(runDirectory, binaries, clock);
+        this.spares = new SpareServers(runDirectory.spares(), this::launchSpare, this::removeDirectory);
         if (guard.isEmpty()) {
             LOG.warn(
                     "running without the guard, for it was not built: a commit that is cancelled while it waits for the"
@@ -215,8 +201,8 @@ public class ComputeNode implements AutoCloseable {
      * before the first generation.
      */
     public void sweep() throws IOException {
-        for (Path database : directories(run)) {
-            if (database.endsWith(TLS_DIRECTORY)) {
+        for (Path database : directories(run.root())) {
+            if (database.equals(run.tls())) {
                 continue;
             }
             for (Path directory : directories(database)) {
@@ -225,14 +211,6 @@ public class ComputeNode implements AutoCloseable {
             }
             deleteIfEmpty(database);
         }
-    }
-
-    Path pgdata(GenerationSpec spec) {
-        return directory(spec).resolve(Integer.toString(spec.generation()));
-    }
-
-    private Path directory(GenerationSpec spec) {
-        return run.resolve(fileName(spec.databaseId()));
     }
 
     /**
@@ -251,9 +229,9 @@ public class ComputeNode implements AutoCloseable {
     Directory prepare(GenerationSpec spec) throws IOException {
         FutureTask<StartFiles.Chosen> choice = beside(() -> images.choose(
                 spec.image(), spec.base(), spec.generation(), spec.profile().cacheLimitBytes()));
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         running.add(pgdata);
-        FileTree.makeOpen(directory(spec));
+        FileTree.makeOpen(run.database(spec));
         // A held server is promoted by the guard as soon as it has replayed what is there, and its memory is made
         // already.
         boolean held = canHold() && !spec.prepareOnly();
@@ -268,14 +246,14 @@ public class ComputeNode implements AutoCloseable {
             configuration.writeAccess(spec, pgdata);
             int port = freePort();
             if (server.isPresent()) {
-                server.get().logTo(log(spec));
+                server.get().logTo(logs.sink(spec));
                 proceed(server.get(), spec, port);
             }
             StartFiles.Chosen files = finish(choice);
             files.begin(pgdata);
             AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
             if (held && server.isEmpty()) {
-                server = Optional.of(launchHeld(pgdata, log(spec)));
+                server = Optional.of(launchHeld(pgdata, logs.sink(spec)));
                 proceed(server.get(), spec, port);
             }
             return new Directory(server, port, files);
@@ -291,7 +269,7 @@ public class ComputeNode implements AutoCloseable {
      * @return what its cache has done
      */
     ReadThroughFigures report(GenerationSpec spec, Lsn snapshot) throws IOException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         Optional<ReadThroughFigures> cache = images.cache(pgdata);
         AgentStatus.of(spec, snapshot, cache).write(pgdata);
         return cache.orElse(ReadThroughFigures.NONE);
@@ -299,7 +277,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** Step: all files but the WAL. */
     void lay(GenerationSpec spec, StartFiles.Chosen files) throws IOException {
-        files.lay(pgdata(spec));
+        files.lay(run.pgdata(spec));
     }
 
     /** Looks for what the last writer left to a generation that begins there. Does not block. */
@@ -314,7 +292,7 @@ public class ComputeNode implements AutoCloseable {
      */
     void fetchWal(GenerationSpec spec, Recovery recovery, FutureTask<Estate> estate, Future<?> files)
             throws IOException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         // Where recovery begins on the files that are there.
         Lsn redo = PgControl.read(pgdata).redo();
         if (redo.isAfter(recovery.end())) {
@@ -373,7 +351,7 @@ public class ComputeNode implements AutoCloseable {
     private PgWalDirectory walDirectory(GenerationSpec spec, Recovery recovery, Lsn redo) {
         int segmentSize = spec.base().segmentSize();
         return new PgWalDirectory(
-                pgdata(spec).resolve("pg_wal"),
+                run.pgWal(spec),
                 spec.base().systemIdentifier(),
                 segmentSize,
                 recovery.history(),
@@ -411,7 +389,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** Lets a held server listen, in the directory that is there, and start its first processes. */
     private void proceed(PostgresProcess server, GenerationSpec spec, int port) throws IOException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         Map<String, String> settings = startSettings(spec, port);
         settings.put("data_directory", pgdata.toString());
         settings.put("config_file", pgdata.resolve("postgresql.conf").toString());
@@ -436,7 +414,7 @@ public class ComputeNode implements AutoCloseable {
     }
 
     private static String groupName(GenerationSpec spec) {
-        return "spg99-" + fileName(spec.databaseId()) + "-" + spec.generation();
+        return "spg99-" + RunDirectory.fileName(spec.databaseId()) + "-" + spec.generation();
     }
 
     /** Whether processors and memory of a profile are enforced here; else there are PostgreSQL's own settings only. */
@@ -451,7 +429,7 @@ public class ComputeNode implements AutoCloseable {
     private Map<String, String> startSettings(GenerationSpec spec, int port) throws IOException {
         Map<String, String> settings = new HashMap<>();
         settings.put("port", Integer.toString(port));
-        settings.put("unix_socket_directories", ServerConfiguration.listItem(socketDirectory(pgdata(spec))));
+        settings.put("unix_socket_directories", ServerConfiguration.listItem(run.ensureSocketDirectory(spec)));
         // What operators see of it in a list of processes.
         settings.put("cluster_name", spec.databaseId() + "/" + spec.generation());
         return settings;
@@ -462,17 +440,17 @@ public class ComputeNode implements AutoCloseable {
      */
     PostgresProcess launch(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         if (canHold()) {
-            PostgresProcess server = launchHeld(pgdata(spec), log(spec));
+            PostgresProcess server = launchHeld(run.pgdata(spec), logs.sink(spec));
             proceed(server, spec, port);
             recover(server, recovery);
             return server;
         }
         Map<String, String> settings = startSettings(spec, port);
         settings.putAll(recoverySettings(recovery));
-        Consumer<String> log = log(spec);
+        Consumer<String> log = logs.sink(spec);
         CompletableFuture<PostgresProcess> started = new CompletableFuture<>();
         PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, pgdata(spec), images.environment(pgdata(spec)), settings, false, line -> {
+                binaries, user, run.pgdata(spec), images.environment(run.pgdata(spec)), settings, false, line -> {
                     if (line.endsWith(RECOVERING)) {
                         started.thenAccept(ComputeNode::promote);
                     }
@@ -480,32 +458,6 @@ public class ComputeNode implements AutoCloseable {
                 }));
         started.complete(server);
         return server;
-    }
-
-    private Consumer<String> log(GenerationSpec spec) {
-        Consumer<String> log = PostgresLog.sink(
-                Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
-        Path pgdata = pgdata(spec);
-        TenantLog tenants = tenantLogs.computeIfAbsent(
-                pgdata,
-                directory -> new TenantLog(
-                        clock, List.of(run.toString(), binaries.home().toString())));
-        return line -> {
-            if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
-                watchers.getOrDefault(pgdata, Watcher.NOBODY).loginsChanged().run();
-            } else {
-                log.accept(line);
-                if (tenants.accept(line)) {
-                    watchers.getOrDefault(pgdata, Watcher.NOBODY).hasLogged().run();
-                }
-            }
-        };
-    }
-
-    /** What the server has logged for its tenant and nobody has taken yet, or a part of it; empty at the end. Does not block. */
-    List<LogLine> takeLog(GenerationSpec spec) {
-        TenantLog log = tenantLogs.get(pgdata(spec));
-        return log == null ? List.of() : log.take();
     }
 
     private static void promote(PostgresProcess server) {
@@ -534,14 +486,14 @@ public class ComputeNode implements AutoCloseable {
     }
 
     private WriterAddress address(GenerationSpec spec, int port) throws IOException {
-        Path pgdata = pgdata(spec);
-        Path sockets = recordedSocketDirectory(pgdata).orElse(pgdata);
+        Path pgdata = run.pgdata(spec);
+        Path sockets = RunDirectory.externalSocketDirectory(pgdata).orElse(pgdata);
         return new WriterAddress(settings.publicHost(), port, sockets.toString());
     }
 
     /** Step: lets WAL come in, from where {@link #fetchWal} has ended. */
     WalProvider.Following follow(GenerationSpec spec, Recovery recovery) {
-        return wal.follow(spec, recovery, pgdata(spec).resolve("pg_wal"));
+        return wal.follow(spec, recovery, run.pgWal(spec));
     }
 
     /**
@@ -563,7 +515,7 @@ public class ComputeNode implements AutoCloseable {
             settings.put("max_connections", Integer.toString(this.settings.mostConnections()));
         }
         WriterAddress address = address(spec, port);
-        Consumer<String> log = log(spec);
+        Consumer<String> log = logs.sink(spec);
         Consumer<String> watched = line -> {
             if (line.endsWith(READABLE)) {
                 readable.accept(address);
@@ -571,7 +523,7 @@ public class ComputeNode implements AutoCloseable {
             endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
         };
         PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, pgdata(spec), images.environment(pgdata(spec)), settings, false, watched));
+                binaries, user, run.pgdata(spec), images.environment(run.pgdata(spec)), settings, false, watched));
         limit(spec, server);
         return server;
     }
@@ -606,7 +558,7 @@ public class ComputeNode implements AutoCloseable {
                     "the candidate has WAL beyond the end: end=" + recovery.end() + " actual=" + received);
         }
         if (received.isBefore(recovery.end())) {
-            Path pgWal = pgdata(spec).resolve("pg_wal");
+            Path pgWal = run.pgWal(spec);
             wal.fetch(spec, recovery, received, pgWal);
             user.ownTree(pgWal);
         }
@@ -649,7 +601,9 @@ public class ComputeNode implements AutoCloseable {
     /** Step, now and then while the generation is used. */
     GenerationEvent.Figures measure(GenerationSpec spec, WriterAddress writer) throws SQLException {
         return ServerStatistics.read(
-                spec, writer.socket().orElseThrow(), images.cache(pgdata(spec)).orElse(ReadThroughFigures.NONE));
+                spec,
+                writer.socket().orElseThrow(),
+                images.cache(run.pgdata(spec)).orElse(ReadThroughFigures.NONE));
     }
 
     /**
@@ -697,20 +651,10 @@ public class ComputeNode implements AutoCloseable {
         }
     }
 
-    /**
-     * What is run, by any thread, when a server that serves has something new to ask for. Neither may block.
-     *
-     * @param loginsChanged it has other logins than before
-     * @param hasLogged     {@link #takeLog} has something again
-     */
-    record Watcher(Runnable loginsChanged, Runnable hasLogged) {
-        private static final Watcher NOBODY = new Watcher(() -> {}, () -> {});
-    }
-
     /** The generation serves. Does not block. */
-    void serving(GenerationSpec spec, Watcher watcher) {
-        watchers.put(pgdata(spec), watcher);
-        images.serving(pgdata(spec));
+    void serving(GenerationSpec spec, ServerLogs.Listener listener) {
+        logs.listen(spec, listener);
+        images.serving(run.pgdata(spec));
     }
 
     /**
@@ -721,7 +665,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** Step, while the generation serves: its logins; and an owner who has locked himself out can get in again. */
     Logins upkeep(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         Path socket = writer.socket().orElseThrow();
         List<Path> waiting = OwnerLibrary.waiting(pgdata);
         try (Connection connection = AgentSession.open(socket)) {
@@ -744,7 +688,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** An owner whom his own login trigger keeps out. */
     private void letIn(GenerationSpec spec, ToDatabase way) throws IOException, SQLException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         if (OwnerLibrary.hasRefused(pgdata, spec.roleName())) {
             try (Connection connection = way.connect()) {
                 if (OwnerLibrary.disableLoginTriggers(connection)) {
@@ -762,7 +706,7 @@ public class ComputeNode implements AutoCloseable {
     void advance(GenerationSpec spec, WriterAddress writer, Lsn snapshot) {
         try {
             images.advance(
-                    pgdata(spec),
+                    run.pgdata(spec),
                     snapshot,
                     () -> ManagedConfiguration.runningTransactions(
                             writer.socket().orElseThrow()));
@@ -777,12 +721,12 @@ public class ComputeNode implements AutoCloseable {
 
     /** A candidate will start beside the generation. Does not block. */
     void share(GenerationSpec spec) {
-        images.share(pgdata(spec));
+        images.share(run.pgdata(spec));
     }
 
     /** The generation is a candidate that follows its writer. Does not block. */
     void following(GenerationSpec spec) {
-        images.following(pgdata(spec));
+        images.following(run.pgdata(spec));
     }
 
     /** Step, before an orderly stop: sequences will go on without a gap, and the owner gets in at the next start. */
@@ -802,24 +746,23 @@ public class ComputeNode implements AutoCloseable {
      * @return true if PostgreSQL had shut down in order, or was never started
      */
     boolean remove(GenerationSpec spec, boolean bequeath) throws IOException {
-        Path pgdata = pgdata(spec);
+        Path pgdata = run.pgdata(spec);
         boolean orderly = isShutDown(pgdata);
         removeRemains(pgdata);
         running.remove(pgdata);
-        watchers.remove(pgdata);
-        tenantLogs.remove(pgdata);
+        logs.forget(spec);
         limits.ifPresent(groups -> groups.remove(groupName(spec)));
         if (bequeath && orderly && Files.exists(PgControl.file(pgdata))) {
             bequeath(spec, pgdata);
         }
         images.discard(spec.image(), pgdata);
-        deleteIfEmpty(directory(spec));
+        deleteIfEmpty(run.database(spec));
         return orderly;
     }
 
     /** Ends what is left of a server whose postmaster has died. Files stay. Blocks. */
     void endProcesses(GenerationSpec spec) throws IOException {
-        PostgresProcess.removeRemains(pgdata(spec));
+        PostgresProcess.removeRemains(run.pgdata(spec));
     }
 
     /** What is left over is no loss but of statistics: the next generation begins without. */
@@ -856,7 +799,7 @@ public class ComputeNode implements AutoCloseable {
     /** Ends what runs there, and removes what lies elsewhere. */
     private static void removeRemains(Path directory) throws IOException {
         PostgresProcess.removeRemains(directory);
-        Optional<Path> sockets = recordedSocketDirectory(directory);
+        Optional<Path> sockets = RunDirectory.externalSocketDirectory(directory);
         if (sockets.isPresent()) {
             FileTree.delete(sockets.get());
         }
@@ -878,31 +821,6 @@ public class ComputeNode implements AutoCloseable {
         }
     }
 
-    /** PGDATA itself if its path is short enough for a socket's name, or else a private directory elsewhere. */
-    private Path socketDirectory(Path pgdata) throws IOException {
-        Optional<Path> recorded = recordedSocketDirectory(pgdata);
-        if (recorded.isPresent()) {
-            return recorded.get();
-        }
-        if (UnixSocket.fits(pgdata.resolve(".s.PGSQL.65535"))) {
-            return pgdata;
-        }
-        Path directory = user.createShortPrivateDirectory();
-        user.record(pgdata.resolve(SOCKET_DIRECTORY), directory);
-        return directory;
-    }
-
-    private static Optional<Path> recordedSocketDirectory(Path pgdata) throws IOException {
-        return OsUser.recorded(pgdata.resolve(SOCKET_DIRECTORY));
-    }
-
-    private static String fileName(String databaseId) {
-        if (!databaseId.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,99}")) {
-            throw new IllegalArgumentException("database id is no file name: databaseId=" + databaseId);
-        }
-        return databaseId;
-    }
-
     private static List<Path> directories(Path parent) throws IOException {
         try (Stream<Path> children = Files.list(parent)) {
             return children.filter(Files::isDirectory).sorted().toList();
@@ -915,5 +833,9 @@ public class ComputeNode implements AutoCloseable {
         } catch (DirectoryNotEmptyException e) {
             LOG.debug("directory is still in use: directory={}", directory);
         }
+    }
+
+    ServerLogs logs() {
+        return logs;
     }
 }

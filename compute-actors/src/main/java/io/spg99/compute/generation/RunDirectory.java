@@ -1,0 +1,90 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.socket.UnixSocket;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The layout of a node's run directory. The node owns everything in it.
+ *
+ * <pre>
+ * &lt;run&gt;/&lt;databaseId&gt;/&lt;generation&gt;   PGDATA
+ * &lt;run&gt;/.tls                        the node's identity, for PostgreSQL to read
+ * &lt;run&gt;/.spare                      data directories of spare servers
+ * </pre>
+ *
+ * A database id cannot begin with a dot, so these names never collide.
+ */
+final class RunDirectory {
+
+    private static final String TLS_DIRECTORY = ".tls";
+    private static final String SPARE_DIRECTORY = ".spare";
+
+    /** A file in PGDATA that names the socket directory, if that is not PGDATA itself. */
+    private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
+
+    private final Path root;
+    private final OsUser user;
+
+    /** Creates the directory if it is missing. */
+    RunDirectory(Path path, OsUser user) throws IOException {
+        this.root = FileTree.makeOpen(path.toAbsolutePath()).toRealPath();
+        this.user = user;
+    }
+
+    Path root() {
+        return root;
+    }
+
+    Path tls() {
+        return root.resolve(TLS_DIRECTORY);
+    }
+
+    Path spares() {
+        return root.resolve(SPARE_DIRECTORY);
+    }
+
+    /** The parent of the data directories of all generations of this database. */
+    Path database(GenerationSpec spec) {
+        return root.resolve(fileName(spec.databaseId()));
+    }
+
+    Path pgdata(GenerationSpec spec) {
+        return database(spec).resolve(Integer.toString(spec.generation()));
+    }
+
+    Path pgWal(GenerationSpec spec) {
+        return pgdata(spec).resolve("pg_wal");
+    }
+
+    /** Returns PGDATA if its path is short enough for a socket's name, or else a private directory elsewhere. */
+    Path ensureSocketDirectory(GenerationSpec spec) throws IOException {
+        Path pgdata = pgdata(spec);
+        Optional<Path> recorded = externalSocketDirectory(pgdata);
+        if (recorded.isPresent()) {
+            return recorded.get();
+        }
+        if (UnixSocket.fits(pgdata.resolve(".s.PGSQL.65535"))) {
+            return pgdata;
+        }
+        Path directory = user.createShortPrivateDirectory();
+        user.record(pgdata.resolve(SOCKET_DIRECTORY), directory);
+        return directory;
+    }
+
+    /** The socket directory that was created outside {@code pgdata}, if there is one. */
+    static Optional<Path> externalSocketDirectory(Path pgdata) throws IOException {
+        return OsUser.recorded(pgdata.resolve(SOCKET_DIRECTORY));
+    }
+
+    /** Returns the id after checking that it is safe as a file name. */
+    static String fileName(String databaseId) {
+        if (!databaseId.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,99}")) {
+            throw new IllegalArgumentException("database id is no file name: databaseId=" + databaseId);
+        }
+        return databaseId;
+    }
+}

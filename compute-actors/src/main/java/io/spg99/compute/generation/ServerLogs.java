@@ -1,0 +1,83 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.log.LogLine;
+import io.spg99.compute.log.TenantLog;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresLog;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * Routes the log lines of a node's PostgreSQL servers: to the node's log, to the tenant's log, and to the generation
+ * that listens. It is thread-safe and does not block.
+ */
+final class ServerLogs {
+
+    /**
+     * Callbacks of a generation that serves. They run on any thread and must not block.
+     *
+     * @param loginsChanged  the server's login roles have changed
+     * @param linesAvailable {@link #take} has lines again, after all earlier ones were taken
+     */
+    record Listener(Runnable loginsChanged, Runnable linesAvailable) {
+        private static final Listener NONE = new Listener(() -> {}, () -> {});
+    }
+
+    private final RunDirectory run;
+    private final PostgresBinaries binaries;
+    private final Clock clock;
+
+    // Both maps are keyed by PGDATA.
+    private final Map<Path, Listener> listeners = new ConcurrentHashMap<>();
+    private final Map<Path, TenantLog> tenantLogs = new ConcurrentHashMap<>();
+
+    ServerLogs(RunDirectory run, PostgresBinaries binaries, Clock clock) {
+        this.run = run;
+        this.binaries = binaries;
+        this.clock = clock;
+    }
+
+    /** Returns the consumer for the lines that the generation's server writes. */
+    Consumer<String> sink(GenerationSpec spec) {
+        Consumer<String> nodeLog = PostgresLog.sink(
+                Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
+        Path pgdata = run.pgdata(spec);
+        TenantLog tenantLog = tenantLogs.computeIfAbsent(
+                pgdata,
+                directory -> new TenantLog(
+                        clock, List.of(run.root().toString(), binaries.home().toString())));
+        return line -> {
+            if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
+                listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();
+            } else {
+                nodeLog.accept(line);
+                if (tenantLog.accept(line)) {
+                    listeners
+                            .getOrDefault(pgdata, Listener.NONE)
+                            .linesAvailable()
+                            .run();
+                }
+            }
+        };
+    }
+
+    void listen(GenerationSpec spec, Listener listener) {
+        listeners.put(run.pgdata(spec), listener);
+    }
+
+    /** Removes and returns the next batch of the tenant's lines. The batch is empty when none are left. */
+    List<LogLine> take(GenerationSpec spec) {
+        TenantLog log = tenantLogs.get(run.pgdata(spec));
+        return log == null ? List.of() : log.take();
+    }
+
+    void forget(GenerationSpec spec) {
+        Path pgdata = run.pgdata(spec);
+        listeners.remove(pgdata);
+        tenantLogs.remove(pgdata);
+    }
+}

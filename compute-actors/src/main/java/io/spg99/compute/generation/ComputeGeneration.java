@@ -503,11 +503,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         timers.cancel(Timer.DEADLINE);
         become(State.FOLLOWING, "its first WAL is there");
         Recovery from = recovery.orElseThrow();
-        following = Optional.of(node.follow(spec, from));
+        following = Optional.of(node.standbyLauncher().follow(spec, from));
         node.following(spec);
         start(Step.LAUNCH, () -> {
             int free = node.freePort();
-            return new Launched(node.launchCandidate(spec, from, free, replayed::set, readable::set), free);
+            return new Launched(node.standbyLauncher().launch(spec, from, free, replayed::set, readable::set), free);
         });
         timers.startTimerWithFixedDelay(Timer.TICK, Tick.INSTANCE, FOLLOWED_INTERVAL);
     }
@@ -524,7 +524,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         recovery = Optional.of(end);
         PostgresProcess server = process.get();
         WalProvider.Following incoming = following.orElseThrow();
-        runStep(Step.TAKE_OVER, () -> node.takeOver(spec, followed, end, incoming, replayed::get, server));
+        runStep(
+                Step.TAKE_OVER,
+                () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, server));
         return this;
     }
 
@@ -1148,13 +1150,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         attempts++;
         Recovery from = recovery.orElseThrow();
         if (process.isPresent()) {
-            node.recover(process.get(), from);
+            node.launcher().recover(process.get(), from);
             awaitReady(process.get());
             return;
         }
         start(Step.LAUNCH, () -> {
             int free = node.freePort();
-            return new Launched(node.launch(spec, from, free), free);
+            return new Launched(node.launcher().launch(spec, from, free), free);
         });
     }
 

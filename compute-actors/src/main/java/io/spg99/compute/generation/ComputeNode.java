@@ -21,7 +21,6 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -38,17 +37,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,30 +59,12 @@ public class ComputeNode implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
-    /** What PostgreSQL's startup process says once it runs. */
-    private static final String RECOVERING = "entering standby mode";
-
-    private static final String READABLE = "database system is ready to accept read-only connections";
-
-    /** What PostgreSQL's startup process says, once for each position, when what follows it is no WAL. */
-    private static final Pattern END_OF_WAL = Pattern.compile(
-            "LOG:  (?:invalid (?:record length|magic number|resource manager ID|info bits|contrecord length)|"
-                    + "unexpected pageaddr|record with incorrect prev-link|incorrect resource manager data checksum|"
-                    + "there is no contrecord flag|contrecord is requested).*?(?:at |LSN )([0-9A-F]+/[0-9A-F]+)");
-
-    /** How often a candidate looks for more WAL. */
-    private static final Duration CANDIDATE_POLL = Duration.ofMillis(10);
-
     /** For the answers to one look at a server's statements: a stop waits for the last one. */
     private static final Duration STATEMENTS_LIMIT = Duration.ofSeconds(2);
-
-    /** For a candidate's word that it has replayed everything; some positions, at the end of a page, it never names. */
-    private static final Duration REPLAY_WAIT = Duration.ofMillis(100);
 
     /** For an answer to somebody who only connects. */
     private static final Duration LOOK_LIMIT = Duration.ofSeconds(20);
 
-    private final PostgresBinaries binaries;
     private final OsUser user;
     private final StartFiles images;
     /** Directories of generations that may have processes. */
@@ -100,11 +75,12 @@ public class ComputeNode implements AutoCloseable {
     private final Executor blocking;
     private final Clock clock;
     private final ComputeSettings settings;
-    private final Optional<Path> guard;
 
     private final ServerConfiguration configuration;
     private final SpareServers spares;
     private final ServerLogs logs;
+    private final PostgresLauncher launcher;
+    private final StandbyLauncher standbyLauncher;
     private final StartQueue startQueue;
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
@@ -127,7 +103,7 @@ public class ComputeNode implements AutoCloseable {
             Clock clock,
             ComputeSettings settings)
             throws IOException {
-        this.binaries = binaries;
+
         this.user = user;
         this.images = images;
         RunDirectory runDirectory = new RunDirectory(run, user);
@@ -149,7 +125,7 @@ public class ComputeNode implements AutoCloseable {
             user.createPrivateDirectory(tlsDirectory);
         }
         Path libraries = binaries.home().resolveSibling("native");
-        this.guard = NativeLibrary.install("spg99_guard", libraries);
+        Optional<Path> guard = NativeLibrary.install("spg99_guard", libraries);
         DatabaseCtype.installLibrary(binaries);
         List<String> preloaded = Stream.of(
                         guard.map(Path::toString),
@@ -161,17 +137,15 @@ public class ComputeNode implements AutoCloseable {
                 .toList();
         this.configuration = new ServerConfiguration(settings, user, preloaded, TlsFiles.copy(tls, tlsDirectory, user));
         this.logs = new ServerLogs(runDirectory, binaries, clock);
+        this.launcher =
+                new PostgresLauncher(binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent());
+        this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.spares = new SpareServers(runDirectory.spares(), this::launchSpare, this::removeDirectory);
         if (guard.isEmpty()) {
             LOG.warn(
                     "running without the guard, for it was not built: a commit that is cancelled while it waits for the"
                             + " quorum becomes visible without it (W8); install a C compiler and build again");
         }
-    }
-
-    /** Whether commits are guarded as W8 demands. */
-    boolean guarded() {
-        return guard.isPresent();
     }
 
     Executor blocking() {
@@ -234,7 +208,7 @@ public class ComputeNode implements AutoCloseable {
         FileTree.makeOpen(run.database(spec));
         // A held server is promoted by the guard as soon as it has replayed what is there, and its memory is made
         // already.
-        boolean held = canHold() && !spec.prepareOnly();
+        boolean held = launcher.guarded() && !spec.prepareOnly();
         Optional<PostgresProcess> server = held && spec.profile().equals(settings.spareProfile())
                 ? spares.take(spec.image(), pgdata)
                 : Optional.empty();
@@ -247,14 +221,14 @@ public class ComputeNode implements AutoCloseable {
             int port = freePort();
             if (server.isPresent()) {
                 server.get().logTo(logs.sink(spec));
-                proceed(server.get(), spec, port);
+                launcher.proceed(server.get(), spec, port);
             }
             StartFiles.Chosen files = finish(choice);
             files.begin(pgdata);
             AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
             if (held && server.isEmpty()) {
-                server = Optional.of(launchHeld(pgdata, logs.sink(spec)));
-                proceed(server.get(), spec, port);
+                server = Optional.of(launcher.launchHeld(pgdata, logs.sink(spec)));
+                launcher.proceed(server.get(), spec, port);
             }
             return new Directory(server, port, files);
         } catch (IOException | RuntimeException e) {
@@ -359,14 +333,9 @@ public class ComputeNode implements AutoCloseable {
                 recovery.end());
     }
 
-    /** Whether PostgreSQL can be launched before its WAL is there, and be held until then. */
-    private boolean canHold() {
-        return guarded();
-    }
-
     /** Called where there is nothing to start: the first start is as fast as the later ones. */
     public void warmUp(String image) {
-        if (canHold()) {
+        if (launcher.guarded()) {
             spares.refill(image, Duration.ZERO);
         }
     }
@@ -379,94 +348,12 @@ public class ComputeNode implements AutoCloseable {
     private PostgresProcess launchSpare(String image, Path directory) throws IOException {
         images.layOut(image, directory);
         configuration.write(directory, settings.spareProfile());
-        return launchHeld(directory, PostgresLog.sink(Map.of()));
-    }
-
-    private PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, directory, images.environment(directory), Map.of(), true, log));
-    }
-
-    /** Lets a held server listen, in the directory that is there, and start its first processes. */
-    private void proceed(PostgresProcess server, GenerationSpec spec, int port) throws IOException {
-        Path pgdata = run.pgdata(spec);
-        Map<String, String> settings = startSettings(spec, port);
-        settings.put("data_directory", pgdata.toString());
-        settings.put("config_file", pgdata.resolve("postgresql.conf").toString());
-        settings.put("hba_file", pgdata.resolve("pg_hba.conf").toString());
-        settings.put("ident_file", pgdata.resolve("pg_ident.conf").toString());
-        limit(spec, server);
-        server.proceed(settings);
-    }
-
-    /** Lets a held server recover, all of whose files are there, and be promoted. Does not block. */
-    void recover(PostgresProcess server, Recovery recovery) {
-        try {
-            server.recover(recoverySettings(recovery));
-        } catch (IOException e) {
-            LOG.debug("a held server has ended, its exit tells why: pid={}", server.pid(), e);
-        }
-    }
-
-    /** Before it has children, or when it has none but the first. */
-    private void limit(GenerationSpec spec, PostgresProcess server) {
-        limits.ifPresent(groups -> groups.limit(groupName(spec), spec.profile(), server.pid()));
-    }
-
-    private static String groupName(GenerationSpec spec) {
-        return "spg99-" + RunDirectory.fileName(spec.databaseId()) + "-" + spec.generation();
+        return launcher.launchHeld(directory, PostgresLog.sink(Map.of()));
     }
 
     /** Whether processors and memory of a profile are enforced here; else there are PostgreSQL's own settings only. */
     public boolean enforcesLimits() {
         return limits.isPresent();
-    }
-
-    private static Map<String, String> recoverySettings(Recovery recovery) {
-        return Map.of("recovery_target_timeline", Integer.toString(recovery.parent()));
-    }
-
-    private Map<String, String> startSettings(GenerationSpec spec, int port) throws IOException {
-        Map<String, String> settings = new HashMap<>();
-        settings.put("port", Integer.toString(port));
-        settings.put("unix_socket_directories", ServerConfiguration.listItem(run.ensureSocketDirectory(spec)));
-        // What operators see of it in a list of processes.
-        settings.put("cluster_name", spec.databaseId() + "/" + spec.generation());
-        return settings;
-    }
-
-    /**
-     * Step: starts PostgreSQL on a port that is free now, with its WAL there. It recovers and is promoted.
-     */
-    PostgresProcess launch(GenerationSpec spec, Recovery recovery, int port) throws IOException {
-        if (canHold()) {
-            PostgresProcess server = launchHeld(run.pgdata(spec), logs.sink(spec));
-            proceed(server, spec, port);
-            recover(server, recovery);
-            return server;
-        }
-        Map<String, String> settings = startSettings(spec, port);
-        settings.putAll(recoverySettings(recovery));
-        Consumer<String> log = logs.sink(spec);
-        CompletableFuture<PostgresProcess> started = new CompletableFuture<>();
-        PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, run.pgdata(spec), images.environment(run.pgdata(spec)), settings, false, line -> {
-                    if (line.endsWith(RECOVERING)) {
-                        started.thenAccept(ComputeNode::promote);
-                    }
-                    log.accept(line);
-                }));
-        started.complete(server);
-        return server;
-    }
-
-    private static void promote(PostgresProcess server) {
-        try {
-            server.promote();
-        } catch (IOException | UncheckedIOException e) {
-            LOG.error("PostgreSQL cannot be promoted: pid={}", server.pid(), e);
-            server.kill();
-        }
     }
 
     int freePort() throws IOException {
@@ -482,93 +369,7 @@ public class ComputeNode implements AutoCloseable {
      */
     WriterAddress verify(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         walDirectory(spec, recovery, spec.base().start()).verifyHistory(spec.generation());
-        return address(spec, port);
-    }
-
-    private WriterAddress address(GenerationSpec spec, int port) throws IOException {
-        Path pgdata = run.pgdata(spec);
-        Path sockets = RunDirectory.externalSocketDirectory(pgdata).orElse(pgdata);
-        return new WriterAddress(settings.publicHost(), port, sockets.toString());
-    }
-
-    /** Step: lets WAL come in, from where {@link #fetchWal} has ended. */
-    WalProvider.Following follow(GenerationSpec spec, Recovery recovery) {
-        return wal.follow(spec, recovery, run.pgWal(spec));
-    }
-
-    /**
-     * Step: starts PostgreSQL as a standby that replays whatever comes to its pg_wal, on a port that is free now.
-     *
-     * @param replayed told each position up to which it has found WAL and no more
-     * @param readable told where it takes connections, when it does so before it is the writer
-     */
-    PostgresProcess launchCandidate(
-            GenerationSpec spec, Recovery recovery, int port, Consumer<Lsn> replayed, Consumer<WriterAddress> readable)
-            throws IOException {
-        Map<String, String> settings = startSettings(spec, port);
-        settings.putAll(recoverySettings(recovery));
-        settings.put("wal_retrieve_retry_interval", CANDIDATE_POLL.toMillis() + "ms");
-        if (spec.failures() == 0) {
-            // Who will use it connects before anybody has to wait for that. It must have room for as many as any writer
-            // before it.
-            settings.put("hot_standby", "on");
-            settings.put("max_connections", Integer.toString(this.settings.mostConnections()));
-        }
-        WriterAddress address = address(spec, port);
-        Consumer<String> log = logs.sink(spec);
-        Consumer<String> watched = line -> {
-            if (line.endsWith(READABLE)) {
-                readable.accept(address);
-            }
-            endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
-        };
-        PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, run.pgdata(spec), images.environment(run.pgdata(spec)), settings, false, watched));
-        limit(spec, server);
-        return server;
-    }
-
-    /** Where PostgreSQL's startup process has found that there is no more WAL, if that is what the line of its log says. */
-    static Optional<Lsn> endOfWal(String line) {
-        Matcher found = END_OF_WAL.matcher(line);
-        return found.find() ? Optional.of(Lsn.parse(found.group(1))) : Optional.empty();
-    }
-
-    /**
-     * Step: brings a candidate the rest of the WAL and lets it begin its own TLI when it has replayed it.
-     *
-     * @param replayed what it has said last
-     * @throws IOException if the candidate has followed another writer, or the rest cannot be had
-     */
-    void takeOver(
-            GenerationSpec spec,
-            Recovery followed,
-            Recovery recovery,
-            WalProvider.Following following,
-            Supplier<Lsn> replayed,
-            PostgresProcess server)
-            throws IOException, InterruptedException {
-        if (recovery.parent() != followed.parent()) {
-            throw new IOException("the candidate has followed another writer: expected=" + recovery.parent()
-                    + " actual=" + followed.parent());
-        }
-        Lsn received = following.stop();
-        if (received.isAfter(recovery.end())) {
-            throw new IOException(
-                    "the candidate has WAL beyond the end: end=" + recovery.end() + " actual=" + received);
-        }
-        if (received.isBefore(recovery.end())) {
-            Path pgWal = run.pgWal(spec);
-            wal.fetch(spec, recovery, received, pgWal);
-            user.ownTree(pgWal);
-        }
-        // It ends recovery where it finds no more WAL. Asked too early it could miss what it had looked for a moment
-        // before.
-        long limit = System.nanoTime() + REPLAY_WAIT.toNanos();
-        while (!replayed.get().equals(recovery.end()) && System.nanoTime() < limit) {
-            TimeUnit.MILLISECONDS.sleep(1);
-        }
-        server.promote();
+        return launcher.address(spec, port);
     }
 
     /** Step: gets ready for a handoff that may come soon. */
@@ -751,7 +552,7 @@ public class ComputeNode implements AutoCloseable {
         removeRemains(pgdata);
         running.remove(pgdata);
         logs.forget(spec);
-        limits.ifPresent(groups -> groups.remove(groupName(spec)));
+        launcher.removeLimits(spec);
         if (bequeath && orderly && Files.exists(PgControl.file(pgdata))) {
             bequeath(spec, pgdata);
         }
@@ -837,5 +638,13 @@ public class ComputeNode implements AutoCloseable {
 
     ServerLogs logs() {
         return logs;
+    }
+
+    PostgresLauncher launcher() {
+        return launcher;
+    }
+
+    StandbyLauncher standbyLauncher() {
+        return standbyLauncher;
     }
 }

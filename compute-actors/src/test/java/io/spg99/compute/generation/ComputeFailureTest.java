@@ -91,7 +91,7 @@ class ComputeFailureTest {
     @Test
     void givenCommitWaitingForQuorum_whenPostmasterIsKilled_thenNobodySeesItAndGenerationEnds() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
-        assumeTrue(database.node().guarded(), "the guard was not built: no C compiler");
+        assumeTrue(database.node().launcher().guarded(), "the guard was not built: no C compiler");
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection client = database.connect(writer);
@@ -154,7 +154,7 @@ class ComputeFailureTest {
     @Test
     void givenNoQuorum_whenStopped_thenItEndsAtTheDeadlineAndSaysSo() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
-        assumeTrue(database.node().guarded(), "the guard was not built: no C compiler");
+        assumeTrue(database.node().launcher().guarded(), "the guard was not built: no C compiler");
         ComputeSettings d = ComputeSettings.defaults();
         database.settings = new ComputeSettings(
                 d.listenHost(),

@@ -22,7 +22,7 @@ class EndOfWalTest {
                 "LOG:  invalid resource manager ID 72 at 0/789 | 0/789"
             })
     void itsPositionIsRead(String line, String position) {
-        assertEquals(Optional.of(Lsn.parse(position)), ComputeNode.endOfWal(line));
+        assertEquals(Optional.of(Lsn.parse(position)), StandbyLauncher.endOfWal(line));
     }
 
     @ParameterizedTest
@@ -34,6 +34,6 @@ class EndOfWalTest {
                 "ERROR:  invalid record length at 0/8EF53F8: said by a tenant's function"
             })
     void nothingElseIs(String line) {
-        assertEquals(Optional.empty(), ComputeNode.endOfWal(line));
+        assertEquals(Optional.empty(), StandbyLauncher.endOfWal(line));
     }
 }

@@ -43,7 +43,7 @@ class GuardTest {
     @BeforeAll
     static void startWriter() throws Exception {
         database = new TestDatabase(KIT);
-        assumeTrue(database.node().guarded(), "the guard was not built: no C compiler");
+        assumeTrue(database.node().launcher().guarded(), "the guard was not built: no C compiler");
         TestDatabase.Run started = database.start(2);
         generation = started;
         writer = started.configured().writer();

@@ -41,7 +41,7 @@ class SpareServersTest {
 
     private static ComputeNode warm(TestDatabase database) throws IOException {
         ComputeNode node = database.node();
-        assumeTrue(node.guarded(), "the guard was not built: no C compiler");
+        assumeTrue(node.launcher().guarded(), "the guard was not built: no C compiler");
         node.warmUp(database.image);
         return node;
     }

@@ -1,0 +1,170 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.StartFiles;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts the PostgreSQL servers of a node and applies their resource limits.
+ *
+ * <p>With the guard, a server is launched before its files are complete and is <em>held</em>: it pauses once before
+ * it listens, until {@link #proceed}, and once before it recovers, until {@link #recover}. Without the guard, a
+ * server is launched when its WAL is there, and the agent promotes it.
+ */
+final class PostgresLauncher {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+
+    /** PostgreSQL's startup process logs this as soon as it runs. */
+    private static final String RECOVERING = "entering standby mode";
+
+    private final PostgresBinaries binaries;
+    private final OsUser user;
+    private final StartFiles images;
+    private final RunDirectory run;
+    private final ServerLogs logs;
+    private final ComputeSettings settings;
+    private final Optional<Cgroups> limits;
+    private final boolean guarded;
+
+    PostgresLauncher(
+            PostgresBinaries binaries,
+            OsUser user,
+            StartFiles images,
+            RunDirectory run,
+            ServerLogs logs,
+            ComputeSettings settings,
+            Optional<Cgroups> limits,
+            boolean guarded) {
+        this.binaries = binaries;
+        this.user = user;
+        this.images = images;
+        this.run = run;
+        this.logs = logs;
+        this.settings = settings;
+        this.limits = limits;
+        this.guarded = guarded;
+    }
+
+    /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
+    boolean guarded() {
+        return guarded;
+    }
+
+    /** Where the generation's server accepts connections. */
+    WriterAddress address(GenerationSpec spec, int port) throws IOException {
+        Path pgdata = run.pgdata(spec);
+        Path sockets = RunDirectory.externalSocketDirectory(pgdata).orElse(pgdata);
+        return new WriterAddress(settings.publicHost(), port, sockets.toString());
+    }
+
+    /** Starts a server whose files and WAL are complete. It recovers and is promoted. Blocks. */
+    PostgresProcess launch(GenerationSpec spec, Recovery recovery, int port) throws IOException {
+        if (guarded) {
+            PostgresProcess server = launchHeld(run.pgdata(spec), logs.sink(spec));
+            proceed(server, spec, port);
+            recover(server, recovery);
+            return server;
+        }
+        Map<String, String> parameters = parameters(spec, recovery, port);
+        Consumer<String> log = logs.sink(spec);
+        CompletableFuture<PostgresProcess> started = new CompletableFuture<>();
+        PostgresProcess server = launchUnheld(spec, parameters, line -> {
+            if (line.endsWith(RECOVERING)) {
+                started.thenAccept(PostgresLauncher::promote);
+            }
+            log.accept(line);
+        });
+        started.complete(server);
+        return server;
+    }
+
+    /** Starts a server that begins to recover at once. Blocks. */
+    PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
+            throws IOException {
+        Path pgdata = run.pgdata(spec);
+        return PostgresProcess.start(
+                new PostgresProcess.Launch(binaries, user, pgdata, images.environment(pgdata), parameters, false, log));
+    }
+
+    /** Starts a server that the guard holds before it listens. Blocks. */
+    PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
+        return PostgresProcess.start(new PostgresProcess.Launch(
+                binaries, user, directory, images.environment(directory), Map.of(), true, log));
+    }
+
+    /** Lets a held server listen and start its first processes, in the generation's directory. */
+    void proceed(PostgresProcess server, GenerationSpec spec, int port) throws IOException {
+        Path pgdata = run.pgdata(spec);
+        Map<String, String> parameters = listenParameters(spec, port);
+        parameters.put("data_directory", pgdata.toString());
+        parameters.put("config_file", pgdata.resolve("postgresql.conf").toString());
+        parameters.put("hba_file", pgdata.resolve("pg_hba.conf").toString());
+        parameters.put("ident_file", pgdata.resolve("pg_ident.conf").toString());
+        applyLimits(spec, server);
+        server.proceed(parameters);
+    }
+
+    /** Lets a held server whose files are complete recover; the guard then promotes it. Does not block. */
+    void recover(PostgresProcess server, Recovery recovery) {
+        try {
+            server.recover(recoveryParameters(recovery));
+        } catch (IOException e) {
+            LOG.debug("a held server has ended, its exit tells why: pid={}", server.pid(), e);
+        }
+    }
+
+    /** The configuration parameters for {@link #launchUnheld}, in a new map to which the caller may add. */
+    Map<String, String> parameters(GenerationSpec spec, Recovery recovery, int port) throws IOException {
+        Map<String, String> parameters = listenParameters(spec, port);
+        parameters.putAll(recoveryParameters(recovery));
+        return parameters;
+    }
+
+    /** Moves the server into its cgroup. Call this before the server has more than its first child process. */
+    void applyLimits(GenerationSpec spec, PostgresProcess server) {
+        limits.ifPresent(groups -> groups.limit(groupName(spec), spec.profile(), server.pid()));
+    }
+
+    void removeLimits(GenerationSpec spec) {
+        limits.ifPresent(groups -> groups.remove(groupName(spec)));
+    }
+
+    private Map<String, String> listenParameters(GenerationSpec spec, int port) throws IOException {
+        Map<String, String> parameters = new HashMap<>();
+        parameters.put("port", Integer.toString(port));
+        parameters.put("unix_socket_directories", ServerConfiguration.listItem(run.ensureSocketDirectory(spec)));
+        // Operators see this name in the list of processes.
+        parameters.put("cluster_name", spec.databaseId() + "/" + spec.generation());
+        return parameters;
+    }
+
+    private static Map<String, String> recoveryParameters(Recovery recovery) {
+        return Map.of("recovery_target_timeline", Integer.toString(recovery.parent()));
+    }
+
+    private static String groupName(GenerationSpec spec) {
+        return "spg99-" + RunDirectory.fileName(spec.databaseId()) + "-" + spec.generation();
+    }
+
+    private static void promote(PostgresProcess server) {
+        try {
+            server.promote();
+        } catch (IOException | UncheckedIOException e) {
+            LOG.error("PostgreSQL cannot be promoted: pid={}", server.pid(), e);
+            server.kill();
+        }
+    }
+}

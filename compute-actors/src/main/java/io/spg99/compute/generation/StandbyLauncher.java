@@ -1,0 +1,138 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Starts a candidate's server as a standby, feeds it the writer's WAL, and promotes it at the handoff. */
+final class StandbyLauncher {
+
+    private static final String READABLE = "database system is ready to accept read-only connections";
+
+    /** PostgreSQL's startup process logs one of these, once for each position, when no valid record follows. */
+    private static final Pattern END_OF_WAL = Pattern.compile(
+            "LOG:  (?:invalid (?:record length|magic number|resource manager ID|info bits|contrecord length)|"
+                    + "unexpected pageaddr|record with incorrect prev-link|incorrect resource manager data checksum|"
+                    + "there is no contrecord flag|contrecord is requested).*?(?:at |LSN )([0-9A-F]+/[0-9A-F]+)");
+
+    /** How often the standby checks for more WAL. */
+    private static final Duration WAL_POLL = Duration.ofMillis(10);
+
+    /**
+     * How long a takeover waits for the standby to log that it has replayed everything. The wait needs a limit because
+     * the standby never logs some positions at the end of a page.
+     */
+    private static final Duration REPLAY_WAIT = Duration.ofMillis(100);
+
+    private final PostgresLauncher launcher;
+    private final WalProvider wal;
+    private final OsUser user;
+    private final RunDirectory run;
+    private final ServerLogs logs;
+    private final ComputeSettings settings;
+
+    StandbyLauncher(
+            PostgresLauncher launcher,
+            WalProvider wal,
+            OsUser user,
+            RunDirectory run,
+            ServerLogs logs,
+            ComputeSettings settings) {
+        this.launcher = launcher;
+        this.wal = wal;
+        this.user = user;
+        this.run = run;
+        this.logs = logs;
+        this.settings = settings;
+    }
+
+    /** Starts streaming the writer's WAL into {@code pg_wal}, from the end of {@code recovery}. */
+    WalProvider.Following follow(GenerationSpec spec, Recovery recovery) {
+        return wal.follow(spec, recovery, run.pgWal(spec));
+    }
+
+    /**
+     * Starts PostgreSQL as a standby that replays what arrives in its {@code pg_wal}. Blocks.
+     *
+     * @param replayed receives the position each time the standby reaches the end of the available WAL
+     * @param readable receives the standby's address if it accepts read-only connections before its promotion
+     */
+    PostgresProcess launch(
+            GenerationSpec spec, Recovery recovery, int port, Consumer<Lsn> replayed, Consumer<WriterAddress> readable)
+            throws IOException {
+        Map<String, String> parameters = launcher.parameters(spec, recovery, port);
+        parameters.put("wal_retrieve_retry_interval", WAL_POLL.toMillis() + "ms");
+        if (spec.failures() == 0) {
+            // Gateways connect to a hot standby ahead of the handoff, so that clients need not wait for that.
+            // A hot standby must allow as many connections as any writer before it.
+            parameters.put("hot_standby", "on");
+            parameters.put("max_connections", Integer.toString(settings.mostConnections()));
+        }
+        WriterAddress address = launcher.address(spec, port);
+        Consumer<String> log = logs.sink(spec);
+        PostgresProcess server = launcher.launchUnheld(spec, parameters, line -> {
+            if (line.endsWith(READABLE)) {
+                readable.accept(address);
+            }
+            endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
+        });
+        launcher.applyLimits(spec, server);
+        return server;
+    }
+
+    /** The position in a log line that reports the end of the WAL; empty for any other line. */
+    static Optional<Lsn> endOfWal(String line) {
+        Matcher found = END_OF_WAL.matcher(line);
+        return found.find() ? Optional.of(Lsn.parse(found.group(1))) : Optional.empty();
+    }
+
+    /**
+     * Fetches the rest of the WAL, waits until the standby has replayed it, and promotes the standby. Blocks.
+     *
+     * @param followed where the standby began to follow
+     * @param recovery where the old writer's WAL ends
+     * @param replayed the last position that the standby has logged
+     * @throws IOException if the standby has followed another writer, or the rest of the WAL is unavailable
+     */
+    void takeOver(
+            GenerationSpec spec,
+            Recovery followed,
+            Recovery recovery,
+            WalProvider.Following following,
+            Supplier<Lsn> replayed,
+            PostgresProcess server)
+            throws IOException, InterruptedException {
+        if (recovery.parent() != followed.parent()) {
+            throw new IOException("the candidate has followed another writer: expected=" + recovery.parent()
+                    + " actual=" + followed.parent());
+        }
+        Lsn received = following.stop();
+        if (received.isAfter(recovery.end())) {
+            throw new IOException(
+                    "the candidate has WAL beyond the end: end=" + recovery.end() + " actual=" + received);
+        }
+        if (received.isBefore(recovery.end())) {
+            Path pgWal = run.pgWal(spec);
+            wal.fetch(spec, recovery, received, pgWal);
+            user.ownTree(pgWal);
+        }
+        // A promoted standby ends recovery where it finds no more WAL. If it were promoted too early, it could miss
+        // WAL that arrived just after its last check.
+        long limit = System.nanoTime() + REPLAY_WAIT.toNanos();
+        while (!replayed.get().equals(recovery.end()) && System.nanoTime() < limit) {
+            TimeUnit.MILLISECONDS.sleep(1);
+        }
+        server.promote();
+    }
+}

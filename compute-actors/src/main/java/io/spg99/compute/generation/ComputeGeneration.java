@@ -176,11 +176,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private record FarewellReady(FinalCommit farewell) implements Internal {}
 
-    private record Kept(ComputeNode.Logins logins) implements Internal {}
+    private record Kept(AgentQueries.Logins logins) implements Internal {}
 
     private record Counted(GenerationEvent.Figures figures) implements Internal {}
 
-    private record Looked(ComputeNode.Statements statements) implements Internal {}
+    private record Looked(AgentQueries.Statements statements) implements Internal {}
 
     /** By a step that has more to do. */
     private record LookedLast(List<StatementFigures> executed) implements Internal {}
@@ -302,7 +302,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private boolean lookAgain;
 
     /** Told to the owner, which has not said yet that Gateways know them. */
-    private Optional<ComputeNode.Logins> toldLogins = Optional.empty();
+    private Optional<AgentQueries.Logins> toldLogins = Optional.empty();
 
     /** WAL that comes in for a candidate; present from FOLLOWING on. */
     private Optional<WalProvider.Following> following = Optional.empty();
@@ -533,7 +533,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onLook() {
         if (state == State.SERVING && !steps.containsKey(Step.LOOK)) {
             WriterAddress address = writer.orElseThrow();
-            runStep(Step.LOOK, () -> ComputeNode.look(address));
+            runStep(Step.LOOK, () -> node.queries().probe(address));
         }
         return this;
     }
@@ -551,7 +551,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             start(Step.FAREWELL, () -> {
                 before.ifPresent(FinalCommit::close);
                 lastLook.accept(address); // when it hands over, clients wait
-                return new FarewellReady(node.farewell(spec, address));
+                return new FarewellReady(node.queries().prepareFinalCommit(spec, address));
             });
         }
         return this;
@@ -588,7 +588,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             process.ifPresent(server -> start(Step.SAMPLE, () -> {
                 ReadThroughFigures cache = node.report(spec, known);
                 node.advance(spec, address, known);
-                return new Sampled(ComputeNode.usage(server.pid(), before), cache);
+                return new Sampled(ServerUsage.ofTree(server.pid(), before), cache);
             }));
         }
         return this;
@@ -627,7 +627,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void measure() {
         if (state == State.SERVING && !steps.containsKey(Step.MEASURE)) {
             WriterAddress address = writer.orElseThrow();
-            start(Step.MEASURE, () -> new Counted(node.measure(spec, address)));
+            start(Step.MEASURE, () -> new Counted(node.queries().measure(spec, address)));
         }
     }
 
@@ -652,12 +652,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             List<String> ids = List.copyOf(toCancel);
             toCancel.clear();
             WriterAddress address = writer.orElseThrow();
-            start(Step.STATEMENTS, () -> new Looked(node.statements(statements, address, ids)));
+            start(Step.STATEMENTS, () -> new Looked(node.queries().pollStatements(statements, address, ids)));
         }
         return this;
     }
 
-    private Behavior<GenerationCommand> onLooked(ComputeNode.Statements looked) {
+    private Behavior<GenerationCommand> onLooked(AgentQueries.Statements looked) {
         steps.remove(Step.STATEMENTS);
         onExecuted(looked.executed());
         owner.tell(new GenerationEvent.Running(spec.generation(), looked.running(), looked.cancelled()));
@@ -678,7 +678,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** For a step after which there may be nothing to look at. */
     private Consumer<WriterAddress> lastLook() {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        return address -> self.tell(new LookedLast(node.lastLook(statements, address)));
+        return address -> self.tell(new LookedLast(node.queries().pollStatementsBeforeStop(statements, address)));
     }
 
     /** Those who start come first. When they are through, all that have waited for that would be in their clients' way at once. */
@@ -720,12 +720,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (state == State.SERVING && !steps.containsKey(Step.UPKEEP) && toldLogins.isEmpty()) {
             loginsChanged = false;
             WriterAddress address = writer.orElseThrow();
-            start(Step.UPKEEP, () -> new Kept(node.upkeep(spec, address)));
+            start(Step.UPKEEP, () -> new Kept(node.queries().repairAndReadLogins(spec, address)));
         }
         return this;
     }
 
-    private Behavior<GenerationCommand> onKept(ComputeNode.Logins logins) {
+    private Behavior<GenerationCommand> onKept(AgentQueries.Logins logins) {
         steps.remove(Step.UPKEEP);
         upkeepEnded();
         if (state == State.ENDING) {
@@ -737,10 +737,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private Behavior<GenerationCommand> onLoginsKnown() {
-        Optional<ComputeNode.Logins> known = toldLogins;
+        Optional<AgentQueries.Logins> known = toldLogins;
         toldLogins = Optional.empty();
         if (state == State.SERVING && known.isPresent()) {
-            runStep(Step.LOGINS, () -> ComputeNode.goOn(known.get()));
+            runStep(Step.LOGINS, () -> OwnerLibrary.releaseSessions(known.get().waiting()));
             return loginsChanged ? onLoginsChanged() : this;
         }
         return this;
@@ -818,7 +818,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             serving.ifPresentOrElse(
                     address -> runStep(Step.SETTLE, () -> {
                         lastLook.accept(address);
-                        node.settle(spec, address);
+                        node.queries().settle(spec, address);
                     }),
                     this::stopServer);
         }
@@ -991,9 +991,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             serve();
         } else {
             runStep(Step.CONFIGURE, () -> {
-                node.configure(spec, verified.writer());
+                node.queries().configure(spec, verified.writer());
                 if (beginsSegment) {
-                    ComputeNode.beginSegment(verified.writer());
+                    node.queries().switchWalSegment(verified.writer());
                 }
             });
         }

@@ -2,9 +2,6 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.StartFiles;
-import io.spg99.compute.statement.RunningStatement;
-import io.spg99.compute.statement.StatementFigures;
-import io.spg99.compute.statement.StatementWatch;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
@@ -22,16 +19,11 @@ import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
-import java.net.SocketTimeoutException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,12 +51,6 @@ public class ComputeNode implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
-    /** For the answers to one look at a server's statements: a stop waits for the last one. */
-    private static final Duration STATEMENTS_LIMIT = Duration.ofSeconds(2);
-
-    /** For an answer to somebody who only connects. */
-    private static final Duration LOOK_LIMIT = Duration.ofSeconds(20);
-
     private final OsUser user;
     private final StartFiles images;
     /** Directories of generations that may have processes. */
@@ -81,6 +67,7 @@ public class ComputeNode implements AutoCloseable {
     private final ServerLogs logs;
     private final PostgresLauncher launcher;
     private final StandbyLauncher standbyLauncher;
+    private final AgentQueries queries;
     private final StartQueue startQueue;
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
@@ -140,6 +127,7 @@ public class ComputeNode implements AutoCloseable {
         this.launcher =
                 new PostgresLauncher(binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
+        this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.spares = new SpareServers(runDirectory.spares(), this::launchSpare, this::removeDirectory);
         if (guard.isEmpty()) {
             LOG.warn(
@@ -372,132 +360,10 @@ public class ComputeNode implements AutoCloseable {
         return launcher.address(spec, port);
     }
 
-    /** Step: gets ready for a handoff that may come soon. */
-    FinalCommit farewell(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return FinalCommit.open(spec, writer.socket().orElseThrow());
-    }
-
-    /** What a server's processes use; does not block for long. */
-    static Optional<ServerUsage> usage(long postmaster, Optional<ServerUsage> before) {
-        return ServerUsage.ofTree(postmaster, before);
-    }
-
-    /**
-     * Step: whether it answers anybody.
-     *
-     * @throws IOException if it does not, in a time that a busy machine would not make anybody wait
-     */
-    static void look(WriterAddress writer) throws IOException {
-        Path socket = writer.socket().orElseThrow();
-        try (Connection connection = AgentSession.open(socket, LOOK_LIMIT)) {
-            LOG.debug("it answers: server={}", connection);
-        } catch (SQLException e) {
-            // Any other error is an answer, too.
-            if (e.getCause() instanceof SocketTimeoutException) {
-                throw new IOException("PostgreSQL answers nobody: limit=" + LOOK_LIMIT, e);
-            }
-        }
-    }
-
-    /** Step, now and then while the generation is used. */
-    GenerationEvent.Figures measure(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return ServerStatistics.read(
-                spec,
-                writer.socket().orElseThrow(),
-                images.cache(run.pgdata(spec)).orElse(ReadThroughFigures.NONE));
-    }
-
-    /**
-     * What the tenant's statements do and did.
-     *
-     * @param executed since the last look
-     */
-    record Statements(
-            List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
-
-    /** Step, while the generation serves. */
-    Statements statements(StatementWatch watch, WriterAddress writer, List<String> cancel) throws SQLException {
-        try (Connection connection = AgentSession.open(writer.socket().orElseThrow())) {
-            connection.setNetworkTimeout(Runnable::run, (int) STATEMENTS_LIMIT.toMillis());
-            Map<String, Boolean> cancelled = new HashMap<>();
-            for (String id : cancel) {
-                cancelled.put(id, watch.cancel(connection, id));
-            }
-            List<RunningStatement> running = watch.running(connection);
-            return new Statements(
-                    configuration.countsStatements() ? watch.executed(connection) : List.of(), running, cancelled);
-        }
-    }
-
-    /** Part of a step after which the server may be gone: what was executed since the last look. Without it, that is not known. */
-    List<StatementFigures> lastLook(StatementWatch watch, WriterAddress writer) {
-        try {
-            return statements(watch, writer, List.of()).executed();
-        } catch (SQLException e) {
-            LOG.info("what the last statements took is not known: reason={}", e.toString());
-            return List.of();
-        }
-    }
-
-    /** Step: managed configuration. */
-    void configure(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
-        ManagedConfiguration.apply(spec, writer.socket().orElseThrow());
-    }
-
-    /** Part of a step: the WAL goes on in the next segment. */
-    static void beginSegment(WriterAddress writer) throws IOException, SQLException {
-        try (Connection connection = AgentSession.open(writer.socket().orElseThrow());
-                Statement statement = connection.createStatement()) {
-            statement.execute("SELECT pg_switch_wal()");
-        }
-    }
-
     /** The generation serves. Does not block. */
     void serving(GenerationSpec spec, ServerLogs.Listener listener) {
         logs.listen(spec, listener);
         images.serving(run.pgdata(spec));
-    }
-
-    /**
-     * @param all     of the server, but the owner's
-     * @param waiting sessions that have changed one
-     */
-    record Logins(List<GenerationEvent.Login> all, List<Path> waiting) {}
-
-    /** Step, while the generation serves: its logins; and an owner who has locked himself out can get in again. */
-    Logins upkeep(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
-        Path pgdata = run.pgdata(spec);
-        Path socket = writer.socket().orElseThrow();
-        List<Path> waiting = OwnerLibrary.waiting(pgdata);
-        try (Connection connection = AgentSession.open(socket)) {
-            if (ManagedConfiguration.apply(connection, spec)) {
-                LOG.info("an owner's way in was mended: database={}", spec.databaseId());
-            }
-            letIn(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
-            return new Logins(OwnerLibrary.logins(connection), waiting);
-        }
-    }
-
-    /** Does not block for long. */
-    static void goOn(Logins known) throws IOException {
-        OwnerLibrary.goOn(known.waiting());
-    }
-
-    private interface ToDatabase {
-        Connection connect() throws SQLException;
-    }
-
-    /** An owner whom his own login trigger keeps out. */
-    private void letIn(GenerationSpec spec, ToDatabase way) throws IOException, SQLException {
-        Path pgdata = run.pgdata(spec);
-        if (OwnerLibrary.hasRefused(pgdata, spec.roleName())) {
-            try (Connection connection = way.connect()) {
-                if (OwnerLibrary.disableLoginTriggers(connection)) {
-                    LOG.info("a login trigger that kept the owner out was disabled: database={}", spec.databaseId());
-                }
-            }
-            OwnerLibrary.forgetRefused(pgdata);
-        }
     }
 
     /**
@@ -528,16 +394,6 @@ public class ComputeNode implements AutoCloseable {
     /** The generation is a candidate that follows its writer. Does not block. */
     void following(GenerationSpec spec) {
         images.following(run.pgdata(spec));
-    }
-
-    /** Step, before an orderly stop: sequences will go on without a gap, and the owner gets in at the next start. */
-    void settle(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
-        Path socket = writer.socket().orElseThrow();
-        ManagedConfiguration.settleSequences(spec, socket);
-        try (Connection connection = AgentSession.open(socket)) {
-            ManagedConfiguration.apply(connection, spec);
-        }
-        letIn(spec, () -> ManagedConfiguration.connectToSettle(spec, socket));
     }
 
     /**
@@ -646,5 +502,9 @@ public class ComputeNode implements AutoCloseable {
 
     StandbyLauncher standbyLauncher() {
         return standbyLauncher;
+    }
+
+    AgentQueries queries() {
+        return queries;
     }
 }

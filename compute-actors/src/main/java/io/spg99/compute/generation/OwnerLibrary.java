@@ -51,7 +51,8 @@ final class OwnerLibrary {
         return waiting;
     }
 
-    static void goOn(List<Path> waiting) throws IOException {
+    /** Lets the sessions continue that wait in these files. */
+    static void releaseSessions(List<Path> waiting) throws IOException {
         for (Path file : waiting) {
             Files.deleteIfExists(file);
         }

@@ -1,0 +1,169 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.statement.RunningStatement;
+import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementWatch;
+import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The SQL that the agent runs in a generation's server, over its Unix socket. Every method blocks. */
+final class AgentQueries {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+
+    /** The timeout of a probe. It is longer than any delay that a busy machine causes. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(20);
+
+    /** The timeout of each query about statements. It is short because a stop waits for the last poll. */
+    private static final Duration STATEMENTS_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * The result of one poll of the tenant's statements.
+     *
+     * @param executed  statistics since the previous poll
+     * @param cancelled for each id that was to be cancelled, whether it was
+     */
+    record Statements(
+            List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
+
+    /**
+     * The server's login roles.
+     *
+     * @param all     all of them but the database owner's
+     * @param waiting a file for each session that has changed a login and waits until the Gateways know of it
+     */
+    record Logins(List<GenerationEvent.Login> all, List<Path> waiting) {}
+
+    @FunctionalInterface
+    private interface Connector {
+        Connection connect() throws SQLException;
+    }
+
+    private final RunDirectory run;
+    private final StartFiles images;
+    private final boolean countsStatements;
+
+    /** @param countsStatements whether servers collect statistics of executed statements */
+    AgentQueries(RunDirectory run, StartFiles images, boolean countsStatements) {
+        this.run = run;
+        this.images = images;
+        this.countsStatements = countsStatements;
+    }
+
+    /** Applies the managed configuration. */
+    void configure(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
+        ManagedConfiguration.apply(spec, socket(writer));
+    }
+
+    /** Continues the WAL in the next segment. */
+    void switchWalSegment(WriterAddress writer) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer));
+                Statement statement = connection.createStatement()) {
+            statement.execute("SELECT pg_switch_wal()");
+        }
+    }
+
+    /**
+     * Checks that the server still answers a new connection.
+     *
+     * @throws IOException if it does not answer in time
+     */
+    void probe(WriterAddress writer) throws IOException {
+        try (Connection connection = AgentSession.open(socket(writer), PROBE_TIMEOUT)) {
+            LOG.debug("it answers: server={}", connection);
+        } catch (SQLException e) {
+            // Any error but a timeout is an answer, too.
+            if (e.getCause() instanceof SocketTimeoutException) {
+                throw new IOException("PostgreSQL answers nobody: limit=" + PROBE_TIMEOUT, e);
+            }
+        }
+    }
+
+    /** Reads the server's cumulative statistics and adds those of its read-through cache. */
+    GenerationEvent.Figures measure(GenerationSpec spec, WriterAddress writer) throws SQLException {
+        return ServerStatistics.read(
+                spec, socket(writer), images.cache(run.pgdata(spec)).orElse(ReadThroughFigures.NONE));
+    }
+
+    /** Cancels the statements with the given ids, then reads which statements run and which were executed. */
+    Statements pollStatements(StatementWatch watch, WriterAddress writer, List<String> cancel) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer))) {
+            connection.setNetworkTimeout(Runnable::run, (int) STATEMENTS_TIMEOUT.toMillis());
+            Map<String, Boolean> cancelled = new HashMap<>();
+            for (String id : cancel) {
+                cancelled.put(id, watch.cancel(connection, id));
+            }
+            List<RunningStatement> running = watch.running(connection);
+            return new Statements(countsStatements ? watch.executed(connection) : List.of(), running, cancelled);
+        }
+    }
+
+    /** Reads the statistics since the previous poll before the server stops. If that fails, they are lost. */
+    List<StatementFigures> pollStatementsBeforeStop(StatementWatch watch, WriterAddress writer) {
+        try {
+            return pollStatements(watch, writer, List.of()).executed();
+        } catch (SQLException e) {
+            LOG.info("what the last statements took is not known: reason={}", e.toString());
+            return List.of();
+        }
+    }
+
+    /** Restores the access of an owner role that has locked itself out, and reads the server's logins. */
+    Logins repairAndReadLogins(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
+        Path socket = socket(writer);
+        List<Path> waiting = OwnerLibrary.waiting(run.pgdata(spec));
+        try (Connection connection = AgentSession.open(socket)) {
+            if (ManagedConfiguration.apply(connection, spec)) {
+                LOG.info("an owner's way in was mended: database={}", spec.databaseId());
+            }
+            disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
+            return new Logins(OwnerLibrary.logins(connection), waiting);
+        }
+    }
+
+    /** Prepares a clean stop: at the next start, sequences continue without a gap and the owner role can log in. */
+    void settle(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
+        Path socket = socket(writer);
+        ManagedConfiguration.settleSequences(spec, socket);
+        try (Connection connection = AgentSession.open(socket)) {
+            ManagedConfiguration.apply(connection, spec);
+        }
+        disableRefusingLoginTriggers(spec, () -> ManagedConfiguration.connectToSettle(spec, socket));
+    }
+
+    /** Prepares for a handoff that may come soon. */
+    FinalCommit prepareFinalCommit(GenerationSpec spec, WriterAddress writer) throws SQLException {
+        return FinalCommit.open(spec, socket(writer));
+    }
+
+    /** Disables the database's login triggers if one of them has refused the owner role. */
+    private void disableRefusingLoginTriggers(GenerationSpec spec, Connector database)
+            throws IOException, SQLException {
+        Path pgdata = run.pgdata(spec);
+        if (OwnerLibrary.hasRefused(pgdata, spec.roleName())) {
+            try (Connection connection = database.connect()) {
+                if (OwnerLibrary.disableLoginTriggers(connection)) {
+                    LOG.info("a login trigger that kept the owner out was disabled: database={}", spec.databaseId());
+                }
+            }
+            OwnerLibrary.forgetRefused(pgdata);
+        }
+    }
+
+    private static Path socket(WriterAddress writer) {
+        return writer.socket().orElseThrow();
+    }
+}

@@ -1118,7 +1118,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 timers.startSingleTimer(RemoveNow.INSTANCE, REMOVE_LATER);
             } else if (crashed) {
                 node.share(spec); // the next generation looks for what was hot before this one is removed
-                runStep(Step.SWEEP, () -> node.endProcesses(spec));
+                runStep(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
             } else {
                 remove();
             }
@@ -1140,7 +1140,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         start(Step.REMOVE, () -> {
             said.ifPresent(FinalCommit::close);
             incoming.ifPresent(WalProvider.Following::stop);
-            return new Removed(node.remove(spec, !handedOver));
+            return new Removed(node.cleanup().remove(spec, !handedOver));
         });
         return this;
     }
@@ -1219,7 +1219,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             BlockingStep.start(node.blocking(), () -> {
                 said.ifPresent(FinalCommit::close);
                 incoming.ifPresent(WalProvider.Following::stop);
-                return node.remove(spec, false);
+                return node.cleanup().remove(spec, false);
             });
         }
         return this;

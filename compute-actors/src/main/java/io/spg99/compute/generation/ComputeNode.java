@@ -19,7 +19,6 @@ import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
-import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -27,9 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -53,8 +50,6 @@ public class ComputeNode implements AutoCloseable {
 
     private final OsUser user;
     private final StartFiles images;
-    /** Directories of generations that may have processes. */
-    private final Set<Path> running = ConcurrentHashMap.newKeySet();
 
     private final RunDirectory run;
     private final WalProvider wal;
@@ -68,6 +63,7 @@ public class ComputeNode implements AutoCloseable {
     private final PostgresLauncher launcher;
     private final StandbyLauncher standbyLauncher;
     private final AgentQueries queries;
+    private final GenerationCleanup cleanup;
     private final StartQueue startQueue;
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
@@ -128,7 +124,8 @@ public class ComputeNode implements AutoCloseable {
                 new PostgresLauncher(binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
-        this.spares = new SpareServers(runDirectory.spares(), this::launchSpare, this::removeDirectory);
+        this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
+        this.spares = new SpareServers(runDirectory.spares(), this::launchSpare, cleanup::removeDirectory);
         if (guard.isEmpty()) {
             LOG.warn(
                     "running without the guard, for it was not built: a commit that is cancelled while it waits for the"
@@ -159,20 +156,11 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /**
-     * Removes what an earlier run of the program left in the run directory: processes and files. Blocks. To be called once,
-     * before the first generation.
+     * Removes the processes and files that an earlier run of the program left in the run directory. Blocks. Call it
+     * once, before the first generation.
      */
     public void sweep() throws IOException {
-        for (Path database : directories(run.root())) {
-            if (database.equals(run.tls())) {
-                continue;
-            }
-            for (Path directory : directories(database)) {
-                LOG.info("removing a generation that an earlier run left: directory={}", directory);
-                removeDirectory(directory);
-            }
-            deleteIfEmpty(database);
-        }
+        cleanup.removeEarlierRun();
     }
 
     /**
@@ -192,7 +180,7 @@ public class ComputeNode implements AutoCloseable {
         FutureTask<StartFiles.Chosen> choice = beside(() -> images.choose(
                 spec.image(), spec.base(), spec.generation(), spec.profile().cacheLimitBytes()));
         Path pgdata = run.pgdata(spec);
-        running.add(pgdata);
+        cleanup.track(pgdata);
         FileTree.makeOpen(run.database(spec));
         // A held server is promoted by the guard as soon as it has replayed what is there, and its memory is made
         // already.
@@ -397,99 +385,13 @@ public class ComputeNode implements AutoCloseable {
     }
 
     /**
-     * Step: nothing of the generation is left afterwards.
-     *
-     * @param bequeath what it leaves is of use to a generation that starts here
-     * @return true if PostgreSQL had shut down in order, or was never started
-     */
-    boolean remove(GenerationSpec spec, boolean bequeath) throws IOException {
-        Path pgdata = run.pgdata(spec);
-        boolean orderly = isShutDown(pgdata);
-        removeRemains(pgdata);
-        running.remove(pgdata);
-        logs.forget(spec);
-        launcher.removeLimits(spec);
-        if (bequeath && orderly && Files.exists(PgControl.file(pgdata))) {
-            bequeath(spec, pgdata);
-        }
-        images.discard(spec.image(), pgdata);
-        deleteIfEmpty(run.database(spec));
-        return orderly;
-    }
-
-    /** Ends what is left of a server whose postmaster has died. Files stay. Blocks. */
-    void endProcesses(GenerationSpec spec) throws IOException {
-        PostgresProcess.removeRemains(run.pgdata(spec));
-    }
-
-    /** What is left over is no loss but of statistics: the next generation begins without. */
-    private void bequeath(GenerationSpec spec, Path pgdata) {
-        try {
-            images.bequeath(spec.base(), pgdata);
-        } catch (IOException e) {
-            LOG.warn(
-                    "statistics and free space map are lost: database={} generation={} reason={}",
-                    spec.databaseId(),
-                    spec.generation(),
-                    e.toString());
-        }
-    }
-
-    private static boolean isShutDown(Path pgdata) {
-        // Without one of them its files were still being laid when it ended.
-        if (!Files.exists(pgdata.resolve("postgresql.conf")) || !Files.exists(PgControl.file(pgdata))) {
-            return true;
-        }
-        try {
-            return PgControl.read(pgdata).isShutDown();
-        } catch (IOException e) {
-            LOG.debug("pg_control cannot be read: pgdata={}", pgdata, e);
-            return false;
-        }
-    }
-
-    private void removeDirectory(Path directory) throws IOException {
-        removeRemains(directory);
-        images.remove(directory);
-    }
-
-    /** Ends what runs there, and removes what lies elsewhere. */
-    private static void removeRemains(Path directory) throws IOException {
-        PostgresProcess.removeRemains(directory);
-        Optional<Path> sockets = RunDirectory.externalSocketDirectory(directory);
-        if (sockets.isPresent()) {
-            FileTree.delete(sockets.get());
-        }
-    }
-
-    /**
-     * Ends the server that waits for the next start, and whatever the generations' actors had no time to: a process that is
-     * frozen outlives its postmaster.
+     * Ends the spare server and the processes that the generations' actors had no time to end. A frozen process would
+     * otherwise outlive its postmaster.
      */
     @Override
     public void close() {
         spares.close();
-        for (Path pgdata : running) {
-            try {
-                PostgresProcess.removeRemains(pgdata);
-            } catch (IOException e) {
-                LOG.warn("processes of a generation are left: pgdata={} reason={}", pgdata, e.toString());
-            }
-        }
-    }
-
-    private static List<Path> directories(Path parent) throws IOException {
-        try (Stream<Path> children = Files.list(parent)) {
-            return children.filter(Files::isDirectory).sorted().toList();
-        }
-    }
-
-    private static void deleteIfEmpty(Path directory) throws IOException {
-        try {
-            Files.deleteIfExists(directory);
-        } catch (DirectoryNotEmptyException e) {
-            LOG.debug("directory is still in use: directory={}", directory);
-        }
+        cleanup.endAllProcesses();
     }
 
     ServerLogs logs() {
@@ -506,5 +408,9 @@ public class ComputeNode implements AutoCloseable {
 
     AgentQueries queries() {
         return queries;
+    }
+
+    GenerationCleanup cleanup() {
+        return cleanup;
     }
 }

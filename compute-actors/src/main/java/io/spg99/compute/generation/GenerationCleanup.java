@@ -1,0 +1,148 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.StartFiles;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.postgres.PostgresProcess;
+import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Removes the processes and files that generations leave on a node. It is thread-safe, and its removals block. */
+final class GenerationCleanup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+
+    private final RunDirectory run;
+    private final StartFiles images;
+    private final PostgresLauncher launcher;
+    private final ServerLogs logs;
+
+    /** The data directories of generations that may have processes. */
+    private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
+
+    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs) {
+        this.run = run;
+        this.images = images;
+        this.launcher = launcher;
+        this.logs = logs;
+    }
+
+    /** Records that processes may run in {@code pgdata} until its generation is removed. */
+    void track(Path pgdata) {
+        inUse.add(pgdata);
+    }
+
+    /**
+     * Removes all that is left of a generation.
+     *
+     * @param saveShutdownState whether to save the state of a clean shutdown for the next generation
+     * @return true if PostgreSQL had shut down cleanly, or was never started
+     */
+    boolean remove(GenerationSpec spec, boolean saveShutdownState) throws IOException {
+        Path pgdata = run.pgdata(spec);
+        boolean clean = isShutDown(pgdata);
+        removeProcessesAndSockets(pgdata);
+        inUse.remove(pgdata);
+        logs.forget(spec);
+        launcher.removeLimits(spec);
+        if (saveShutdownState && clean && Files.exists(PgControl.file(pgdata))) {
+            saveShutdownState(spec, pgdata);
+        }
+        images.discard(spec.image(), pgdata);
+        deleteIfEmpty(run.database(spec));
+        return clean;
+    }
+
+    /** Ends the remaining processes of a server whose postmaster has died. Its files stay. */
+    void endProcesses(GenerationSpec spec) throws IOException {
+        PostgresProcess.removeRemains(run.pgdata(spec));
+    }
+
+    /** Ends the processes of all generations that were not removed. */
+    void endAllProcesses() {
+        for (Path pgdata : inUse) {
+            try {
+                PostgresProcess.removeRemains(pgdata);
+            } catch (IOException e) {
+                LOG.warn("processes of a generation are left: pgdata={} reason={}", pgdata, e.toString());
+            }
+        }
+    }
+
+    /** Removes the processes and files that an earlier run of the program left in the run directory. */
+    void removeEarlierRun() throws IOException {
+        for (Path database : directories(run.root())) {
+            if (database.equals(run.tls())) {
+                continue;
+            }
+            for (Path directory : directories(database)) {
+                LOG.info("removing a generation that an earlier run left: directory={}", directory);
+                removeDirectory(directory);
+            }
+            deleteIfEmpty(database);
+        }
+    }
+
+    /** Removes a data directory that no generation owns, with its processes. */
+    void removeDirectory(Path directory) throws IOException {
+        removeProcessesAndSockets(directory);
+        images.remove(directory);
+    }
+
+    /** A failure loses no data: the next generation only begins without statistics and free space maps. */
+    private void saveShutdownState(GenerationSpec spec, Path pgdata) {
+        try {
+            images.bequeath(spec.base(), pgdata);
+        } catch (IOException e) {
+            LOG.warn(
+                    "statistics and free space map are lost: database={} generation={} reason={}",
+                    spec.databaseId(),
+                    spec.generation(),
+                    e.toString());
+        }
+    }
+
+    private static boolean isShutDown(Path pgdata) {
+        // If one of these is missing, the generation ended while its files were still being written.
+        if (!Files.exists(pgdata.resolve("postgresql.conf")) || !Files.exists(PgControl.file(pgdata))) {
+            return true;
+        }
+        try {
+            return PgControl.read(pgdata).isShutDown();
+        } catch (IOException e) {
+            LOG.debug("pg_control cannot be read: pgdata={}", pgdata, e);
+            return false;
+        }
+    }
+
+    private static void removeProcessesAndSockets(Path directory) throws IOException {
+        PostgresProcess.removeRemains(directory);
+        Optional<Path> sockets = RunDirectory.externalSocketDirectory(directory);
+        if (sockets.isPresent()) {
+            FileTree.delete(sockets.get());
+        }
+    }
+
+    private static List<Path> directories(Path parent) throws IOException {
+        try (Stream<Path> children = Files.list(parent)) {
+            return children.filter(Files::isDirectory).sorted().toList();
+        }
+    }
+
+    private static void deleteIfEmpty(Path directory) throws IOException {
+        try {
+            Files.deleteIfExists(directory);
+        } catch (DirectoryNotEmptyException e) {
+            LOG.debug("directory is still in use: directory={}", directory);
+        }
+    }
+}

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -170,7 +169,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private record StepFailed(Step step, String reason) implements Internal {}
 
-    private record Prepared(ComputeNode.Directory directory, Duration took) implements Internal {}
+    private record Prepared(ServerProvisioner.Directory directory, Duration took) implements Internal {}
 
     private record Launched(PostgresProcess process, int port) implements Internal {}
 
@@ -251,7 +250,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Optional<Recovery> recovery = Optional.empty();
 
     /** What the last writer left; looked for once it is known where this generation begins. */
-    private Optional<FutureTask<Estate>> estate = Optional.empty();
+    private Optional<Prefetch<Estate>> estate = Optional.empty();
 
     private Optional<WriterAddress> writer = Optional.empty();
     private int port;
@@ -417,7 +416,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         start(
                 Step.IMAGE,
                 () -> new Prepared(
-                        node.prepare(spec), Duration.between(began, node.clock().instant())));
+                        node.provisioner().provision(spec, node::freePort),
+                        Duration.between(began, node.clock().instant())));
         recovery.ifPresent(this::recover);
     }
 
@@ -484,7 +484,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void recover(Recovery from) {
-        estate = Optional.of(node.seekEstate(spec, from));
+        estate = Optional.of(node.files().prefetchShutdownState(spec, from));
         arm(node.settings().prepareDeadline());
         fetchWhenPossible();
     }
@@ -493,8 +493,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (files.isPresent() && recovery.isPresent()) {
             Recovery from = recovery.get();
             CompletableFuture<Internal> laid = files.get();
-            FutureTask<Estate> left = estate.orElseThrow();
-            runStep(Step.WAL, () -> node.fetchWal(spec, from, left, laid));
+            Prefetch<Estate> left = estate.orElseThrow();
+            runStep(Step.WAL, () -> node.files().fetchWal(spec, from, left, laid));
         }
     }
 
@@ -504,7 +504,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         become(State.FOLLOWING, "its first WAL is there");
         Recovery from = recovery.orElseThrow();
         following = Optional.of(node.standbyLauncher().follow(spec, from));
-        node.following(spec);
+        node.files().prewarmStandby(spec);
         start(Step.LAUNCH, () -> {
             int free = node.freePort();
             return new Launched(node.standbyLauncher().launch(spec, from, free, replayed::set, readable::set), free);
@@ -539,7 +539,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private Behavior<GenerationCommand> onShareHot() {
-        node.share(spec);
+        node.files().publishHotBlocks(spec);
         return this;
     }
 
@@ -586,8 +586,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             WriterAddress address = writer.orElseThrow();
             Optional<ServerUsage> before = usage;
             process.ifPresent(server -> start(Step.SAMPLE, () -> {
-                ReadThroughFigures cache = node.report(spec, known);
-                node.advance(spec, address, known);
+                ReadThroughFigures cache = node.files().writeStatus(spec, known);
+                node.files().advanceSnapshot(spec, address, known);
                 return new Sampled(ServerUsage.ofTree(server.pid(), before), cache);
             }));
         }
@@ -943,8 +943,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
         phases.put("image", done.took());
         port = done.directory().port();
-        files = Optional.of(
-                runStep(Step.FILES, () -> node.lay(spec, done.directory().files())));
+        files = Optional.of(runStep(
+                Step.FILES,
+                () -> node.files().writeDataFiles(spec, done.directory().files())));
         fetchWhenPossible();
         return this;
     }
@@ -971,7 +972,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private Behavior<GenerationCommand> onReady(Ready ready) {
         if (state == State.STARTING && isCurrent(ready.pid())) {
-            start(Step.VERIFY, () -> new Verified(node.verify(spec, recovery.orElseThrow(), port)));
+            start(Step.VERIFY, () -> {
+                node.files().verifyHistory(spec, recovery.orElseThrow());
+                return new Verified(node.launcher().address(spec, port));
+            });
         }
         return this;
     }
@@ -1010,9 +1014,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
         become(State.SERVING, "managed configuration holds");
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        node.serving(
-                spec,
-                new ServerLogs.Listener(() -> self.tell(LoginsChanged.INSTANCE), () -> self.tell(HasLogged.INSTANCE)));
+        node.logs()
+                .listen(
+                        spec,
+                        new ServerLogs.Listener(
+                                () -> self.tell(LoginsChanged.INSTANCE), () -> self.tell(HasLogged.INSTANCE)));
+        node.files().markServing(spec);
         tellLog();
         owner.tell(new GenerationEvent.Configured(
                 spec.generation(),
@@ -1117,7 +1124,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             if (handedOver) {
                 timers.startSingleTimer(RemoveNow.INSTANCE, REMOVE_LATER);
             } else if (crashed) {
-                node.share(spec); // the next generation looks for what was hot before this one is removed
+                node.files()
+                        .publishHotBlocks(
+                                spec); // the next generation looks for what was hot before this one is removed
                 runStep(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
             } else {
                 remove();

@@ -30,7 +30,7 @@ class SpareServersTest {
 
     private static ProcessHandle waiting(ComputeNode node) {
         return await("a server waits")
-                .until(node::waitingServer, Optional::isPresent)
+                .until(node.provisioner().spares()::waiting, Optional::isPresent)
                 .flatMap(ProcessHandle::of)
                 .orElseThrow();
     }

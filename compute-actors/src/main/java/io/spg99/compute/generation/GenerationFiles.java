@@ -1,0 +1,152 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.Estate;
+import io.spg99.compute.image.StartFiles;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.safekeeper.WalSegmentFiles;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Fills a generation's data directory with data files and WAL, and maintains it while the server runs. */
+final class GenerationFiles {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
+
+    private final RunDirectory run;
+    private final StartFiles images;
+    private final WalProvider wal;
+    private final OsUser user;
+    private final Executor blocking;
+
+    GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsUser user, Executor blocking) {
+        this.run = run;
+        this.images = images;
+        this.wal = wal;
+        this.user = user;
+        this.blocking = blocking;
+    }
+
+    /** Writes all files but the WAL. Blocks. */
+    void writeDataFiles(GenerationSpec spec, StartFiles.Chosen files) throws IOException {
+        files.lay(run.pgdata(spec));
+    }
+
+    /** Starts loading the shutdown state of the previous writer, if it stopped cleanly there. Does not block. */
+    Prefetch<Estate> prefetchShutdownState(GenerationSpec spec, Recovery recovery) {
+        return Prefetch.start(blocking, () -> images.estate(spec.base(), recovery.parent(), recovery.end()));
+    }
+
+    /**
+     * Writes the WAL up to the end of {@code recovery}, then the files of the shutdown state. Blocks.
+     *
+     * @param dataFiles completes when {@link #writeDataFiles} has ended
+     */
+    void fetchWal(GenerationSpec spec, Recovery recovery, Prefetch<Estate> shutdownState, Future<?> dataFiles)
+            throws IOException {
+        Path pgdata = run.pgdata(spec);
+        Lsn redo = PgControl.read(pgdata).redo();
+        if (redo.isAfter(recovery.end())) {
+            throw new IOException("the files are newer than the WAL is to be: redo=" + redo + " end=" + recovery.end());
+        }
+        PgWalDirectory pgWal = walDirectory(spec, recovery, redo);
+        if (recovery.end().isBefore(spec.base().end())) {
+            throw new IOException("WAL would end before the image does: end=" + recovery.end() + " image="
+                    + spec.base().end());
+        }
+        Lsn from = PgWalDirectory.needed(redo);
+        if (!(shutdownState.isDone() && restoreWal(spec, recovery, shutdownState.result(), from, pgWal.directory()))) {
+            wal.fetch(spec, recovery, from, pgWal.directory());
+        }
+        pgWal.writeHead(from);
+        pgWal.prepare();
+        pgWal.writeHistories(spec.generation());
+        user.ownTree(pgWal.directory());
+        Prefetch.await(dataFiles);
+        images.inherit(shutdownState.result(), pgdata);
+        images.foresee(pgWal, redo, pgdata);
+    }
+
+    /**
+     * Checks that PostgreSQL is on the new generation's TLI and continues its parent at exactly the end of
+     * {@code recovery}. The history file proves both: PostgreSQL writes it when it begins a TLI, and no file with
+     * that number existed before. Blocks.
+     *
+     * @throws IOException if the check fails; the server must not be used then
+     */
+    void verifyHistory(GenerationSpec spec, Recovery recovery) throws IOException {
+        walDirectory(spec, recovery, spec.base().start()).verifyHistory(spec.generation());
+    }
+
+    /** Writes the status file that the extension reads, and returns the cache's statistics. Blocks briefly. */
+    ReadThroughFigures writeStatus(GenerationSpec spec, Lsn snapshot) throws IOException {
+        Path pgdata = run.pgdata(spec);
+        Optional<ReadThroughFigures> cache = images.cache(pgdata);
+        AgentStatus.of(spec, snapshot, cache).write(pgdata);
+        return cache.orElse(ReadThroughFigures.NONE);
+    }
+
+    /** Switches the read-through cache to the newest snapshot. After a failure the next call tries again. Blocks. */
+    void advanceSnapshot(GenerationSpec spec, WriterAddress writer, Lsn snapshot) {
+        try {
+            images.advance(
+                    run.pgdata(spec),
+                    snapshot,
+                    () -> ManagedConfiguration.runningTransactions(
+                            writer.socket().orElseThrow()));
+        } catch (IOException e) {
+            LOG.info(
+                    "the generation goes on reading an older snapshot for now: database={} generation={} reason={}",
+                    spec.databaseId(),
+                    spec.generation(),
+                    e.toString());
+        }
+    }
+
+    /** Tells the read-through cache that the generation serves. Does not block. */
+    void markServing(GenerationSpec spec) {
+        images.serving(run.pgdata(spec));
+    }
+
+    /** Stores the list of the generation's hot blocks for its successor. Does not block. */
+    void publishHotBlocks(GenerationSpec spec) {
+        images.share(run.pgdata(spec));
+    }
+
+    /** Starts fetching the hot blocks of the writer that this candidate follows. Does not block. */
+    void prewarmStandby(GenerationSpec spec) {
+        images.following(run.pgdata(spec));
+    }
+
+    /**
+     * Writes the WAL from the shutdown state, if that has all the WAL needed. It has after a clean stop, once a
+     * snapshot of the writer's end exists.
+     */
+    private static boolean restoreWal(
+            GenerationSpec spec, Recovery recovery, Estate shutdownState, Lsn from, Path directory) throws IOException {
+        try (WalSegmentFiles segments =
+                new WalSegmentFiles(directory, recovery.history(), spec.base().segmentSize())) {
+            return shutdownState.give(from, recovery.end(), segments);
+        }
+    }
+
+    private PgWalDirectory walDirectory(GenerationSpec spec, Recovery recovery, Lsn redo) {
+        int segmentSize = spec.base().segmentSize();
+        return new PgWalDirectory(
+                run.pgWal(spec),
+                spec.base().systemIdentifier(),
+                segmentSize,
+                recovery.history(),
+                redo.segmentStart(segmentSize),
+                recovery.end());
+    }
+}

@@ -1,0 +1,47 @@
+package io.spg99.compute.generation;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+
+/** A read that mostly waits for storage, and so runs in parallel with the step that will need its result. */
+final class Prefetch<T> {
+
+    private final FutureTask<T> task;
+
+    private Prefetch(FutureTask<T> task) {
+        this.task = task;
+    }
+
+    /** @param read must not write anything, because it is not interrupted when its generation ends */
+    static <T> Prefetch<T> start(Executor executor, Callable<T> read) {
+        FutureTask<T> task = new FutureTask<>(read);
+        executor.execute(task);
+        return new Prefetch<>(task);
+    }
+
+    boolean isDone() {
+        return task.isDone();
+    }
+
+    /** Blocks. The caller's thread does the read if it has not begun, since all other threads may be waiting, too. */
+    T result() throws IOException {
+        task.run();
+        return await(task);
+    }
+
+    /** Waits for work that runs in parallel with a step, and reports its failure as that of the step. */
+    static <T> T await(Future<T> work) throws IOException {
+        try {
+            return work.get();
+        } catch (InterruptedException e) {
+            throw new InterruptedIOException("interrupted while a generation's files were laid");
+        } catch (ExecutionException e) {
+            throw new IOException(String.valueOf(e.getCause()), e);
+        }
+    }
+}

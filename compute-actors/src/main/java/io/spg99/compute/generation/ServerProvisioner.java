@@ -1,0 +1,120 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.StartFiles;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresLog;
+import io.spg99.storage.postgres.PostgresProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+
+/**
+ * Gives a new generation its data directory and, where possible, a held server in it. It takes the node's spare server
+ * if that fits, and otherwise creates both.
+ */
+final class ServerProvisioner implements AutoCloseable {
+
+    /**
+     * A data directory that has its configuration and its control file.
+     *
+     * @param held  the server that waits there for the other files, if one can be held
+     * @param port  the port on which that server listens
+     * @param files the files that are still to be written
+     */
+    record Directory(Optional<PostgresProcess> held, int port, StartFiles.Chosen files) {}
+
+    @FunctionalInterface
+    interface Ports {
+        int free() throws IOException;
+    }
+
+    private final RunDirectory run;
+    private final StartFiles images;
+    private final ServerConfiguration configuration;
+    private final PostgresLauncher launcher;
+    private final ServerLogs logs;
+    private final GenerationCleanup cleanup;
+    private final Executor blocking;
+    private final Profile spareProfile;
+    private final SpareServers spares;
+
+    ServerProvisioner(
+            RunDirectory run,
+            StartFiles images,
+            ServerConfiguration configuration,
+            PostgresLauncher launcher,
+            ServerLogs logs,
+            GenerationCleanup cleanup,
+            Executor blocking,
+            Profile spareProfile) {
+        this.run = run;
+        this.images = images;
+        this.configuration = configuration;
+        this.launcher = launcher;
+        this.logs = logs;
+        this.cleanup = cleanup;
+        this.blocking = blocking;
+        this.spareProfile = spareProfile;
+        this.spares = new SpareServers(run.spares(), this::launchSpare, cleanup::removeDirectory);
+    }
+
+    SpareServers spares() {
+        return spares;
+    }
+
+    /** Creates the directory, with the control file of the timeline's newest snapshot. Blocks. */
+    Directory provision(GenerationSpec spec, Ports ports) throws IOException {
+        Prefetch<StartFiles.Chosen> choice = Prefetch.start(
+                blocking,
+                () -> images.choose(
+                        spec.image(),
+                        spec.base(),
+                        spec.generation(),
+                        spec.profile().cacheLimitBytes()));
+        Path pgdata = run.pgdata(spec);
+        cleanup.track(pgdata);
+        FileTree.makeOpen(run.database(spec));
+        // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
+        boolean held = launcher.guarded() && !spec.prepareOnly();
+        // The spare server has allocated its shared memory already, so it fits one profile only.
+        Optional<PostgresProcess> server =
+                held && spec.profile().equals(spareProfile) ? spares.take(spec.image(), pgdata) : Optional.empty();
+        if (server.isEmpty()) {
+            images.layOut(spec.image(), pgdata);
+            configuration.write(pgdata, spec.profile());
+        }
+        try {
+            configuration.writeAccess(spec, pgdata);
+            int port = ports.free();
+            if (server.isPresent()) {
+                server.get().logTo(logs.sink(spec));
+                launcher.proceed(server.get(), spec, port);
+            }
+            StartFiles.Chosen files = choice.result();
+            files.begin(pgdata);
+            AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
+            if (held && server.isEmpty()) {
+                server = Optional.of(launcher.launchHeld(pgdata, logs.sink(spec)));
+                launcher.proceed(server.get(), spec, port);
+            }
+            return new Directory(server, port, files);
+        } catch (IOException | RuntimeException e) {
+            server.ifPresent(PostgresProcess::kill);
+            throw e;
+        }
+    }
+
+    private PostgresProcess launchSpare(String image, Path directory) throws IOException {
+        images.layOut(image, directory);
+        configuration.write(directory, spareProfile);
+        return launcher.launchHeld(directory, PostgresLog.sink(Map.of()));
+    }
+
+    /** Ends the spare server. Blocks. */
+    @Override
+    public void close() {
+        spares.close();
+    }
+}

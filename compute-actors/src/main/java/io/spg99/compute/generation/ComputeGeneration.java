@@ -1,5 +1,15 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.GenerationState.CONFIGURING;
+import static io.spg99.compute.generation.GenerationState.ENDING;
+import static io.spg99.compute.generation.GenerationState.FOLLOWING;
+import static io.spg99.compute.generation.GenerationState.PREPARING;
+import static io.spg99.compute.generation.GenerationState.SERVING;
+import static io.spg99.compute.generation.GenerationState.STARTING;
+import static io.spg99.compute.generation.GenerationState.WAITING;
+
+import io.spg99.compute.generation.InternalCommand.StepEnded;
+import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
@@ -11,7 +21,6 @@ import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +28,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -68,50 +76,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** How long an interrupted step may take to end before its files are removed under it. */
     private static final Duration INTERRUPT_DEADLINE = Duration.ofSeconds(5);
 
-    private enum State {
-        /** Others start before it. */
-        WAITING,
-        PREPARING,
-        FOLLOWING,
-        STARTING,
-        CONFIGURING,
-        SERVING,
-        ENDING
-    }
-
-    /** Blocking steps, in order. */
-    private enum Step {
-        IMAGE,
-        FILES,
-        WAL,
-        LAUNCH,
-        TAKE_OVER,
-        VERIFY,
-        CONFIGURE,
-        FAREWELL,
-        SAMPLE,
-        LOOK,
-        MEASURE,
-        STATEMENTS,
-        UPKEEP,
-        LOGINS,
-        SETTLE,
-        LAST_WAL,
-        SWEEP,
-        REMOVE
-    }
-
-    private enum Timer {
-        DEADLINE,
-        TICK,
-        LOG,
-        STATEMENTS,
-        CHORES,
-        LEAVE,
-        IN_LINE,
-        PLACE
-    }
-
     /** How often one that waits for its turn says so: its owner gives up after a minute without a word. */
     private static final Duration IN_LINE_INTERVAL = Duration.ofSeconds(5);
 
@@ -145,107 +109,24 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** After a handoff or a crash the machine has better things to do first than to remove what is left. */
     private static final Duration REMOVE_LATER = Duration.ofSeconds(3);
 
-    @FunctionalInterface
-    private interface Work {
-        void run() throws Exception;
-    }
-
-    /** This actor's own messages. */
-    sealed interface Internal extends GenerationCommand.Private {}
-
-    private enum ItsTurn implements Internal {
-        INSTANCE
-    }
-
-    private enum InLine implements Internal {
-        INSTANCE
-    }
-
-    private enum LeavePlace implements Internal {
-        INSTANCE
-    }
-
-    private record StepDone(Step step, Duration took) implements Internal {}
-
-    private record StepFailed(Step step, String reason) implements Internal {}
-
-    private record Prepared(ServerProvisioner.Directory directory, Duration took) implements Internal {}
-
-    private record Launched(PostgresProcess process, int port) implements Internal {}
-
-    private record FarewellReady(FinalCommit farewell) implements Internal {}
-
-    private record Kept(AgentQueries.Logins logins) implements Internal {}
-
-    private record Counted(GenerationEvent.Figures figures) implements Internal {}
-
-    private record Looked(AgentQueries.Statements statements) implements Internal {}
-
-    /** By a step that has more to do. */
-    private record LookedLast(List<StatementFigures> executed) implements Internal {}
-
-    private enum LoginsChanged implements Internal {
-        INSTANCE
-    }
-
-    private record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache) implements Internal {}
-
-    private enum Tick implements Internal {
-        INSTANCE
-    }
-
-    /** The server has logged something for its tenant, after all before was taken. */
-    private enum HasLogged implements Internal {
-        INSTANCE
-    }
-
-    private enum LogDue implements Internal {
-        INSTANCE
-    }
-
-    private enum StatementsDue implements Internal {
-        INSTANCE
-    }
-
-    private enum ChoresDue implements Internal {
-        INSTANCE
-    }
-
-    private enum Leave implements Internal {
-        INSTANCE
-    }
-
-    private enum RemoveNow implements Internal {
-        INSTANCE
-    }
-
-    private record Removed(boolean orderly) implements Internal {}
-
-    private record Ready(long pid) implements Internal {}
-
-    private record Verified(WriterAddress writer) implements Internal {}
-
-    private record Exited(long pid, int status) implements Internal {}
-
-    private record DeadlinePassed(State state) implements Internal {}
+    private static final String DEADLINE = "deadline";
 
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final ActorRef<GenerationEvent> owner;
     private final TimerScheduler<GenerationCommand> timers;
 
-    /** Steps under way. */
-    private final Map<Step, BlockingStep<Internal>> steps = new EnumMap<>(Step.class);
+    private final Steps steps;
 
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
     /** In the line of starts, and later in that of chores. */
     private Optional<StartQueue.Ticket> place = Optional.empty();
 
-    private State state = State.WAITING;
+    private GenerationState state = WAITING;
     private Optional<PostgresProcess> process = Optional.empty();
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
-    private Optional<CompletableFuture<Internal>> files = Optional.empty();
+    private Optional<CompletableFuture<StepResult>> files = Optional.empty();
 
     private Optional<Recovery> recovery = Optional.empty();
 
@@ -327,6 +208,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** True once the step REMOVE was started. */
     private boolean removing;
 
+    /** True once the step REMOVE has ended. */
+    private boolean finished;
+
     /** Starts when its turn has come; a candidate, which nobody waits for, at once. */
     public static Behavior<GenerationCommand> create(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner) {
@@ -365,6 +249,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.spec = spec;
         this.node = node;
         this.owner = owner;
+        this.steps = new Steps(context, node.blocking(), node.clock());
         this.statements = new StatementWatch(spec.databaseName());
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
@@ -372,50 +257,47 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (!inLine || join(node.startQueue(), since)) {
             prepare();
         } else {
-            timers.startTimerWithFixedDelay(Timer.IN_LINE, InLine.INSTANCE, Duration.ZERO, IN_LINE_INTERVAL);
+            timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, IN_LINE_INTERVAL);
         }
     }
 
-    /** @return true if it need not wait for {@link ItsTurn} */
+    /** @return true if it need not wait for {@link InternalCommand.Admitted} */
     private boolean join(StartQueue line, Instant since) {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        StartQueue.Ticket taken = line.join(since, () -> self.tell(ItsTurn.INSTANCE));
+        StartQueue.Ticket taken = line.join(since, () -> self.tell(InternalCommand.Admitted.INSTANCE));
         place = Optional.of(taken);
         return taken.isAdmitted();
     }
 
-    private Behavior<GenerationCommand> onInLine() {
-        if (state == State.WAITING) {
+    private void onInLine() {
+        if (state == WAITING) {
             owner.tell(new GenerationEvent.InLine(spec.generation()));
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onItsTurn() {
-        if (state == State.WAITING) {
-            timers.cancel(Timer.IN_LINE);
+    private void onItsTurn() {
+        if (state == WAITING) {
+            timers.cancel(Timer.REPORT_QUEUED);
             phases.put("line", Duration.between(launchedAt, node.clock().instant()));
             prepare();
-        } else if (state == State.SERVING && choresDue) {
+        } else if (state == SERVING && choresDue) {
             doChores();
         }
-        return this;
     }
 
     /** Others may start meanwhile, or instead. */
-    private Behavior<GenerationCommand> leavePlace() {
-        timers.cancel(Timer.PLACE);
+    private void leavePlace() {
+        timers.cancel(Timer.RELEASE_TICKET);
         place.ifPresent(StartQueue.Ticket::release);
-        return this;
     }
 
     private void prepare() {
-        become(State.PREPARING, "its turn has come");
-        timers.startSingleTimer(Timer.PLACE, LeavePlace.INSTANCE, PLACE_LIMIT);
+        become(PREPARING, "its turn has come");
+        timers.startSingleTimer(Timer.RELEASE_TICKET, PLACE_LIMIT);
         Instant began = node.clock().instant();
-        start(
+        steps.start(
                 Step.IMAGE,
-                () -> new Prepared(
+                () -> new StepResult.Provisioned(
                         node.provisioner().provision(spec, node::freePort),
                         Duration.between(began, node.clock().instant())));
         recovery.ifPresent(this::recover);
@@ -430,57 +312,102 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private Behavior<GenerationCommand> onCommand(GenerationCommand command) {
-        return switch (command) {
+        switch (command) {
             case GenerationCommand.Recover recover -> onRecover(recover);
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
-            case GenerationCommand.ShareHot share -> onShareHot();
+            case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
+            case GenerationCommand.SnapshotPublished published -> onSnapshot(published.end());
+            case GenerationCommand.Attend attend -> onAttend();
+            case GenerationCommand.Look look -> onLook();
+            case GenerationCommand.Measure measure -> onMeasure();
+            case GenerationCommand.LookAtStatements look -> onStatements(look.cancel());
+            case GenerationCommand.LoginsKnown known -> onLoginsKnown();
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
             case GenerationCommand.HandOver handOver -> onHandOver();
-            case GenerationCommand.SnapshotPublished published -> onSnapshot(published.end());
             case GenerationCommand.Stop stop -> onStop();
-            case GenerationCommand.Kill kill -> onKill();
-            case ItsTurn its -> onItsTurn();
-            case InLine waits -> onInLine();
-            case LeavePlace late -> leavePlace();
-            case StepDone done -> onStepDone(done);
-            case StepFailed failed -> onStepFailed(failed);
-            case Prepared done -> onPrepared(done);
-            case Launched launched -> onLaunched(launched);
-            case Ready ready -> onReady(ready);
-            case Verified verified -> onVerified(verified);
-            case Exited exited -> onExited(exited);
-            case FarewellReady ready -> onFarewellReady(ready);
-            case Sampled sampled -> onSampled(sampled);
-            case GenerationCommand.Attend attend -> onAttend();
-            case GenerationCommand.Measure measure -> onMeasure();
-            case Counted counted -> onCounted(counted.figures());
-            case GenerationCommand.LookAtStatements look -> onStatements(look.cancel());
-            case Looked looked -> onLooked(looked.statements());
-            case LookedLast looked -> onExecuted(looked.executed());
-            case Kept kept -> onKept(kept.logins());
-            case LoginsChanged changed -> onLoginsChanged();
-            case GenerationCommand.LoginsKnown known -> onLoginsKnown();
-            case GenerationCommand.Look look -> onLook();
-            case Tick tick -> onTick();
-            case HasLogged hasLogged -> onHasLogged();
-            case LogDue due -> onLogDue();
-            case ChoresDue now -> onChoresDue();
-            case StatementsDue due -> onStatementsDue();
-            case Leave now -> onLeave();
-            case RemoveNow now -> remove();
-            case Removed removed -> onRemoved(removed);
-            case DeadlinePassed passed -> onDeadline(passed);
-        };
+            case GenerationCommand.Kill kill -> fail("killed on request");
+            case InternalCommand.Admitted admitted -> onItsTurn();
+            case InternalCommand.ServerReady ready -> onReady(ready);
+            case InternalCommand.ServerExited exited -> onExited(exited);
+            case InternalCommand.LoginsChanged changed -> onLoginsChanged();
+            case InternalCommand.LogAvailable available -> onHasLogged();
+            case InternalCommand.LastStatements last -> onExecuted(last.executed());
+            case InternalCommand.DeadlinePassed passed -> onDeadline(passed.state());
+            case StepEnded ended -> onStepEnded(ended.step(), ended.result());
+            case Timer timer -> onTimer(timer);
+        }
+        cleanUpIfIdle();
+        return finished ? Behaviors.stopped() : this;
     }
 
-    private Behavior<GenerationCommand> onRecover(GenerationCommand.Recover recover) {
-        if (recovery.isEmpty() && (state == State.WAITING || state == State.PREPARING)) {
+    private void onTimer(Timer timer) {
+        switch (timer) {
+            case REPORT_QUEUED -> onInLine();
+            case RELEASE_TICKET -> leavePlace();
+            case REPORT_REPLAY -> reportReplay();
+            case SAMPLE -> sample();
+            case FORWARD_LOG -> tellLog();
+            case POLL_STATEMENTS -> onStatementsDue();
+            case DEFERRED_TASKS -> onChoresDue();
+            case STOP_AFTER_HANDOVER -> onLeave();
+            case REMOVE -> remove();
+        }
+    }
+
+    private void onStepEnded(Step step, StepResult result) {
+        steps.ended(step);
+        switch (result) {
+            case StepResult.Done done -> onStepDone(step, done.took());
+            case StepResult.Failed failed -> onStepFailed(step, failed.reason());
+            case StepResult.Provisioned provisioned -> onPrepared(provisioned);
+            case StepResult.Launched launched -> onLaunched(launched);
+            case StepResult.Verified verified -> onVerified(verified);
+            case StepResult.Sampled sampled -> onSampled(sampled);
+            case StepResult.Measured measured -> onCounted(measured.figures());
+            case StepResult.StatementsPolled polled -> onLooked(polled.statements());
+            case StepResult.LoginsRead read -> onKept(read.logins());
+            case StepResult.FinalCommitPrepared prepared -> onFarewellReady(prepared);
+            case StepResult.Removed removed -> onRemoved(removed.clean());
+        }
+    }
+
+    private void onStepDone(Step step, Duration took) {
+        switch (step) {
+            case FILES -> phases.put("files", took);
+            case WAL -> onWalFetched(took);
+            case TAKE_OVER -> phases.put("take_over", took);
+            case CONFIGURE -> onConfigured(took);
+            case PROBE, RELEASE_SESSIONS -> {}
+            case SETTLE -> onSettled();
+            case LAST_WAL -> onLastWal();
+            case SWEEP -> onSwept();
+            case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, REMOVE ->
+                throw new IllegalStateException("step has an answer of its own: step=" + step);
+        }
+    }
+
+    /** The failure policy of each step. Only the steps of the start and the probe are fatal. */
+    private void onStepFailed(Step step, String reason) {
+        switch (step) {
+            case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE -> onFatalStepFailed(step, reason);
+            case SAMPLE, MEASURE -> {} // The next timer or request tries again.
+            case STATEMENTS -> onStatementsFailed(reason);
+            case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
+            case PREPARE_HANDOVER -> onPrepareHandOverFailed(reason);
+            case SETTLE -> onSettleFailed(reason);
+            case LAST_WAL -> onLastWalFailed(reason);
+            case SWEEP -> onSweepFailed(reason);
+            case REMOVE -> onRemoveFailed(reason);
+        }
+    }
+
+    private void onRecover(GenerationCommand.Recover recover) {
+        if (recovery.isEmpty() && (state == WAITING || state == PREPARING)) {
             recovery = Optional.of(recover.recovery());
-            if (state == State.PREPARING) {
+            if (state == PREPARING) {
                 recover(recover.recovery());
             }
         }
-        return this;
     }
 
     private void recover(Recovery from) {
@@ -492,116 +419,76 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void fetchWhenPossible() {
         if (files.isPresent() && recovery.isPresent()) {
             Recovery from = recovery.get();
-            CompletableFuture<Internal> laid = files.get();
+            CompletableFuture<StepResult> laid = files.get();
             Prefetch<Estate> left = estate.orElseThrow();
-            runStep(Step.WAL, () -> node.files().fetchWal(spec, from, left, laid));
+            steps.run(Step.WAL, () -> node.files().fetchWal(spec, from, left, laid));
         }
     }
 
     /** A candidate has its first WAL: from now on it has no deadline. */
     private void startFollowing() {
-        timers.cancel(Timer.DEADLINE);
-        become(State.FOLLOWING, "its first WAL is there");
+        timers.cancel(DEADLINE);
+        become(FOLLOWING, "its first WAL is there");
         Recovery from = recovery.orElseThrow();
         following = Optional.of(node.standbyLauncher().follow(spec, from));
         node.files().prewarmStandby(spec);
-        start(Step.LAUNCH, () -> {
+        steps.start(Step.LAUNCH, () -> {
             int free = node.freePort();
-            return new Launched(node.standbyLauncher().launch(spec, from, free, replayed::set, readable::set), free);
+            return new StepResult.Launched(
+                    node.standbyLauncher().launch(spec, from, free, replayed::set, readable::set), free);
         });
-        timers.startTimerWithFixedDelay(Timer.TICK, Tick.INSTANCE, FOLLOWED_INTERVAL);
+        timers.startTimerWithFixedDelay(Timer.REPORT_REPLAY, FOLLOWED_INTERVAL);
     }
 
-    private Behavior<GenerationCommand> onTakeOver(Recovery end) {
-        if (state != State.FOLLOWING || process.isEmpty()) {
-            return fail("cannot take over: state=" + state);
+    private void onTakeOver(Recovery end) {
+        if (state != FOLLOWING || process.isEmpty()) {
+            fail("cannot take over: state=" + state);
+            return;
         }
-        timers.cancel(Timer.TICK);
-        become(State.STARTING, "takes over at " + end.end());
+        timers.cancel(Timer.REPORT_REPLAY);
+        become(STARTING, "takes over at " + end.end());
         arm(node.settings().startDeadline());
         launchedAt = node.clock().instant();
         Recovery followed = recovery.orElseThrow();
         recovery = Optional.of(end);
         PostgresProcess server = process.get();
         WalProvider.Following incoming = following.orElseThrow();
-        runStep(
+        steps.run(
                 Step.TAKE_OVER,
                 () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, server));
-        return this;
     }
 
-    private Behavior<GenerationCommand> onLook() {
-        if (state == State.SERVING && !steps.containsKey(Step.LOOK)) {
+    private void onLook() {
+        if (state == SERVING && !steps.isRunning(Step.PROBE)) {
             WriterAddress address = writer.orElseThrow();
-            runStep(Step.LOOK, () -> node.queries().probe(address));
+            steps.run(Step.PROBE, () -> node.queries().probe(address));
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onShareHot() {
-        node.files().publishHotBlocks(spec);
-        return this;
-    }
-
-    private Behavior<GenerationCommand> onPrepareHandOver() {
-        if (state == State.SERVING && !steps.containsKey(Step.FAREWELL)) {
+    private void onPrepareHandOver() {
+        if (state == SERVING && !steps.isRunning(Step.PREPARE_HANDOVER)) {
             WriterAddress address = writer.orElseThrow();
             Optional<FinalCommit> before = farewell;
             Consumer<WriterAddress> lastLook = lastLook();
-            start(Step.FAREWELL, () -> {
+            steps.start(Step.PREPARE_HANDOVER, () -> {
                 before.ifPresent(FinalCommit::close);
                 lastLook.accept(address); // when it hands over, clients wait
-                return new FarewellReady(node.queries().prepareFinalCommit(spec, address));
+                return new StepResult.FinalCommitPrepared(node.queries().prepareFinalCommit(spec, address));
             });
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onFarewellReady(FarewellReady ready) {
-        steps.remove(Step.FAREWELL);
-        farewell = Optional.of(ready.farewell());
-        if (state == State.ENDING) {
-            return proceedToEnd();
+    private void onFarewellReady(StepResult.FinalCommitPrepared ready) {
+        farewell = Optional.of(ready.finalCommit());
+        if (state == ENDING) {
+            return;
         }
         owner.tell(new GenerationEvent.HandOverPrepared(
-                spec.generation(), ready.farewell().oldestTransaction()));
-        return this;
+                spec.generation(), ready.finalCommit().oldestTransaction()));
     }
 
-    private Behavior<GenerationCommand> onTick() {
-        if (state == State.FOLLOWING) {
-            Optional<String> failure = following.orElseThrow().failure();
-            if (failure.isPresent()) {
-                return fail(failure.get());
-            }
-            owner.tell(new GenerationEvent.Followed(
-                    spec.generation(),
-                    following.orElseThrow().received(),
-                    replayed.get(),
-                    Optional.ofNullable(readable.get())));
-            return this;
-        }
-        if (state == State.SERVING && !steps.containsKey(Step.SAMPLE)) {
-            Lsn known = snapshot;
-            WriterAddress address = writer.orElseThrow();
-            Optional<ServerUsage> before = usage;
-            process.ifPresent(server -> start(Step.SAMPLE, () -> {
-                ReadThroughFigures cache = node.files().writeStatus(spec, known);
-                node.files().advanceSnapshot(spec, address, known);
-                return new Sampled(ServerUsage.ofTree(server.pid(), before), cache);
-            }));
-        }
-        return this;
-    }
-
-    private Behavior<GenerationCommand> onHasLogged() {
-        timers.startSingleTimer(Timer.LOG, LogDue.INSTANCE, LOG_INTERVAL);
-        return this;
-    }
-
-    private Behavior<GenerationCommand> onLogDue() {
-        tellLog();
-        return this;
+    private void onHasLogged() {
+        timers.startSingleTimer(Timer.FORWARD_LOG, LOG_INTERVAL);
     }
 
     private void tellLog() {
@@ -613,7 +500,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** Is asked for only when somebody has used the server. */
-    private Behavior<GenerationCommand> onMeasure() {
+    private void onMeasure() {
         usedSinceLook = true;
         // It takes a session: where many have just started, that is one of the chores.
         measureLater = choresDue
@@ -621,84 +508,85 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (!measureLater) {
             measure();
         }
-        return this;
     }
 
     private void measure() {
-        if (state == State.SERVING && !steps.containsKey(Step.MEASURE)) {
+        if (state == SERVING && !steps.isRunning(Step.MEASURE)) {
             WriterAddress address = writer.orElseThrow();
-            start(Step.MEASURE, () -> new Counted(node.queries().measure(spec, address)));
+            steps.start(
+                    Step.MEASURE, () -> new StepResult.Measured(node.queries().measure(spec, address)));
         }
     }
 
-    private Behavior<GenerationCommand> onCounted(GenerationEvent.Figures figures) {
-        steps.remove(Step.MEASURE);
+    private void onCounted(GenerationEvent.Figures figures) {
         owner.tell(figures);
-        return state == State.ENDING ? proceedToEnd() : this;
     }
 
     /** Each look is a session, which a server that nobody uses would have to begin and end for nothing. */
-    private Behavior<GenerationCommand> onStatementsDue() {
-        return usedSinceLook ? onStatements(List.of()) : this;
+    private void onStatementsDue() {
+        if (usedSinceLook) {
+            onStatements(List.of());
+        }
     }
 
     /** One look at a time; who comes meanwhile is answered by it, and by another one, which cancels what it was to cancel. */
-    private Behavior<GenerationCommand> onStatements(List<String> cancel) {
+    private void onStatements(List<String> cancel) {
         toCancel.addAll(cancel);
         lookAgain = true;
-        if (state == State.SERVING && !steps.containsKey(Step.STATEMENTS)) {
+        if (state == SERVING && !steps.isRunning(Step.STATEMENTS)) {
             lookAgain = false;
             usedSinceLook = false;
             List<String> ids = List.copyOf(toCancel);
             toCancel.clear();
             WriterAddress address = writer.orElseThrow();
-            start(Step.STATEMENTS, () -> new Looked(node.queries().pollStatements(statements, address, ids)));
+            steps.start(
+                    Step.STATEMENTS,
+                    () -> new StepResult.StatementsPolled(node.queries().pollStatements(statements, address, ids)));
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onLooked(AgentQueries.Statements looked) {
-        steps.remove(Step.STATEMENTS);
+    private void onLooked(AgentQueries.Statements looked) {
         onExecuted(looked.executed());
         owner.tell(new GenerationEvent.Running(spec.generation(), looked.running(), looked.cancelled()));
-        if (state == State.ENDING) {
-            return proceedToEnd();
+        if (state == ENDING) {
+            return;
         }
-        return lookAgain ? onStatements(List.of()) : this;
+        if (lookAgain) {
+            onStatements(List.of());
+        }
     }
 
-    private Behavior<GenerationCommand> onExecuted(List<StatementFigures> executed) {
+    private void onExecuted(List<StatementFigures> executed) {
         for (int from = 0; from < executed.size(); from += EXECUTED_AT_ONCE) {
             int to = Math.min(executed.size(), from + EXECUTED_AT_ONCE);
             owner.tell(new GenerationEvent.Executed(spec.generation(), executed.subList(from, to)));
         }
-        return this;
     }
 
     /** For a step after which there may be nothing to look at. */
     private Consumer<WriterAddress> lastLook() {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        return address -> self.tell(new LookedLast(node.queries().pollStatementsBeforeStop(statements, address)));
+        return address -> self.tell(
+                new InternalCommand.LastStatements(node.queries().pollStatementsBeforeStop(statements, address)));
     }
 
     /** Those who start come first. When they are through, all that have waited for that would be in their clients' way at once. */
-    private Behavior<GenerationCommand> onChoresDue() {
-        if (state != State.SERVING) {
-            return this;
+    private void onChoresDue() {
+        if (state != SERVING) {
+            return;
         }
         if (node.startQueue().hasWaiters() && putOff < CHORES_PUT_OFF) {
             putOff++;
-            timers.startSingleTimer(Timer.CHORES, ChoresDue.INSTANCE, CHORES_LATER);
+            timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
         } else if (join(node.deferredTasks(), launchedAt)) {
             doChores();
         }
-        return this;
     }
 
     /** What a start leaves for later: autovacuum, without which the guard lets a held server begin, figures, and a look at logins. */
     private void doChores() {
         choresDue = false;
-        timers.startSingleTimer(Timer.PLACE, LeavePlace.INSTANCE, PLACE_LIMIT);
+        timers.startSingleTimer(Timer.RELEASE_TICKET, PLACE_LIMIT);
         process.ifPresent(PostgresProcess::startAutovacuum);
         if (measureLater) {
             measureLater = false;
@@ -715,55 +603,57 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** One look at a time, and the next when everybody knows what the last one has found. */
-    private Behavior<GenerationCommand> onLoginsChanged() {
+    private void onLoginsChanged() {
         loginsChanged = true;
-        if (state == State.SERVING && !steps.containsKey(Step.UPKEEP) && toldLogins.isEmpty()) {
+        if (state == SERVING && !steps.isRunning(Step.READ_LOGINS) && toldLogins.isEmpty()) {
             loginsChanged = false;
             WriterAddress address = writer.orElseThrow();
-            start(Step.UPKEEP, () -> new Kept(node.queries().repairAndReadLogins(spec, address)));
+            steps.start(
+                    Step.READ_LOGINS,
+                    () -> new StepResult.LoginsRead(node.queries().repairAndReadLogins(spec, address)));
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onKept(AgentQueries.Logins logins) {
-        steps.remove(Step.UPKEEP);
+    private void onKept(AgentQueries.Logins logins) {
         upkeepEnded();
-        if (state == State.ENDING) {
-            return proceedToEnd();
+        if (state == ENDING) {
+            return;
         }
         toldLogins = Optional.of(logins);
         owner.tell(new GenerationEvent.Logins(spec.generation(), logins.all()));
-        return this;
     }
 
-    private Behavior<GenerationCommand> onLoginsKnown() {
+    private void onLoginsKnown() {
         Optional<AgentQueries.Logins> known = toldLogins;
         toldLogins = Optional.empty();
-        if (state == State.SERVING && known.isPresent()) {
-            runStep(Step.LOGINS, () -> OwnerLibrary.releaseSessions(known.get().waiting()));
-            return loginsChanged ? onLoginsChanged() : this;
+        if (state == SERVING && known.isPresent()) {
+            steps.run(
+                    Step.RELEASE_SESSIONS,
+                    () -> OwnerLibrary.releaseSessions(known.get().waiting()));
+            if (loginsChanged) {
+                onLoginsChanged();
+            }
         }
-        return this;
     }
 
     /** What the server reads through, and what it says of itself, follows with the next look. */
-    private Behavior<GenerationCommand> onSnapshot(Lsn end) {
+    private void onSnapshot(Lsn end) {
         boolean newer = end.isAfter(snapshot);
         snapshot = Lsn.max(snapshot, end);
-        return newer ? onAttend() : this;
+        if (newer) {
+            onAttend();
+        }
     }
 
-    private Behavior<GenerationCommand> onAttend() {
-        if (state == State.SERVING) {
+    private void onAttend() {
+        if (state == SERVING) {
             lookEvery(pollInterval.reset());
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onSampled(Sampled sampled) {
-        steps.remove(Step.SAMPLE);
-        if (state == State.ENDING) {
-            return proceedToEnd();
+    private void onSampled(StepResult.Sampled sampled) {
+        if (state == ENDING) {
+            return;
         }
         usage = sampled.usage();
         usage.ifPresent(now -> {
@@ -775,54 +665,50 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                     sampled.cache().misses(),
                     sampled.cache().evictedBlocks()));
         });
-        return this;
     }
 
     private void lookEvery(Duration interval) {
         if (!interval.equals(lookInterval)) {
             lookInterval = interval;
-            timers.startTimerWithFixedDelay(Timer.TICK, Tick.INSTANCE, interval);
+            timers.startTimerWithFixedDelay(Timer.SAMPLE, interval);
         }
     }
 
-    private Behavior<GenerationCommand> onHandOver() {
+    private void onHandOver() {
         handedOver = true;
-        if (state == State.SERVING && farewell.isPresent()) {
+        if (state == SERVING && farewell.isPresent()) {
             FinalCommit last = farewell.get();
             stopRequested = true;
             end("handed over");
-            runStep(Step.LAST_WAL, last::commit);
-            return this;
+            steps.run(Step.LAST_WAL, last::commit);
+            return;
         }
-        return onStop();
+        onStop();
     }
 
     /** Everything is in the quorum: from here on an orderly end would only take time. */
-    private Behavior<GenerationCommand> onLastWal() {
+    private void onLastWal() {
         owner.tell(new GenerationEvent.HandedOver(spec.generation()));
-        timers.startSingleTimer(Timer.LEAVE, Leave.INSTANCE, LEAVE_LATER);
-        return proceedToEnd();
+        timers.startSingleTimer(Timer.STOP_AFTER_HANDOVER, LEAVE_LATER);
     }
 
-    private Behavior<GenerationCommand> onLeave() {
+    private void onLeave() {
         process.ifPresent(server -> server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
-        return this;
     }
 
-    private Behavior<GenerationCommand> onStop() {
-        if (state != State.ENDING) {
-            Optional<WriterAddress> serving = state == State.SERVING ? writer : Optional.empty();
+    private void onStop() {
+        if (state != ENDING) {
+            Optional<WriterAddress> serving = state == SERVING ? writer : Optional.empty();
             stopRequested = true;
             end("stopped on request");
             Consumer<WriterAddress> lastLook = lastLook();
             serving.ifPresentOrElse(
-                    address -> runStep(Step.SETTLE, () -> {
+                    address -> steps.run(Step.SETTLE, () -> {
                         lastLook.accept(address);
                         node.queries().settle(spec, address);
                     }),
                     this::stopServer);
         }
-        return proceedToEnd();
     }
 
     private void stopServer() {
@@ -831,162 +717,59 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** Whether or not it worked: without it sequences go on some values later, as after a crash. */
-    private Behavior<GenerationCommand> onSettled() {
+    private void onSettled() {
         if (stopRequested) {
             stopServer();
         }
-        return proceedToEnd();
     }
 
-    private Behavior<GenerationCommand> onKill() {
-        return fail("killed on request");
-    }
-
-    private Behavior<GenerationCommand> onStepDone(StepDone done) {
-        steps.remove(done.step());
-        if (done.step() == Step.SETTLE) {
-            return onSettled();
-        }
-        if (done.step() == Step.LAST_WAL) {
-            return onLastWal();
-        }
-        if (done.step() == Step.SWEEP) {
-            return onSwept();
-        }
-        if (state == State.ENDING) {
-            return proceedToEnd();
-        }
-        switch (done.step()) {
-            case TAKE_OVER -> phases.put("take_over", done.took());
-            case FILES -> phases.put("files", done.took());
-            case WAL -> {
-                phases.put("wal", done.took());
-                if (spec.prepareOnly()) {
-                    startFollowing();
-                    return this;
-                }
-                become(State.STARTING, "its WAL is there");
-                arm(node.settings().startDeadline());
-                launchedAt = node.clock().instant();
-                launch();
-            }
-            case CONFIGURE -> {
-                phases.put("configure", done.took());
-                serve();
-            }
-            case LOGINS, LOOK -> {}
-            case IMAGE,
-                    LAUNCH,
-                    VERIFY,
-                    FAREWELL,
-                    SAMPLE,
-                    MEASURE,
-                    STATEMENTS,
-                    UPKEEP,
-                    SETTLE,
-                    LAST_WAL,
-                    SWEEP,
-                    REMOVE -> throw new IllegalStateException("step has an answer of its own: step=" + done.step());
-        }
-        return this;
-    }
-
-    private Behavior<GenerationCommand> onStepFailed(StepFailed failed) {
-        steps.remove(failed.step());
-        if (failed.step() == Step.REMOVE) {
-            getContext().getLog().error("generation could not be removed: reason={}", failed.reason());
-            return ended(false, reason + "; what is left could not be removed: " + failed.reason());
-        }
-        if (failed.step() == Step.SWEEP) {
-            getContext().getLog().info("processes may be left, removing all at once: reason={}", failed.reason());
-            return remove();
-        }
-        if (failed.step() == Step.SETTLE) {
-            getContext().getLog().info("sequences were not settled: reason={}", failed.reason());
-            return onSettled();
-        }
-        if (failed.step() == Step.LAST_WAL) {
-            getContext().getLog().info("stops in order, its last WAL may be missing: reason={}", failed.reason());
-            return onSettled();
-        }
-        if (failed.step() == Step.FAREWELL) {
-            getContext().getLog().info("no preparation for a handoff: reason={}", failed.reason());
-            owner.tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty()));
-        }
-        if (state == State.ENDING) {
-            return proceedToEnd(); // it was interrupted
-        }
-        if (failed.step() == Step.UPKEEP || failed.step() == Step.LOGINS) {
-            upkeepEnded();
-            getContext().getLog().info("logins may be known late: reason={}", failed.reason());
-            return this;
-        }
-        if (failed.step() == Step.STATEMENTS) {
-            getContext().getLog().info("statements are not known now: reason={}", failed.reason());
-        }
-        if (failed.step() == Step.FAREWELL
-                || failed.step() == Step.SAMPLE
-                || failed.step() == Step.MEASURE
-                || failed.step() == Step.STATEMENTS) {
-            return this;
-        }
-        String what = failed.step().name().toLowerCase(Locale.ROOT);
-        return fail("step failed: step=" + what + " reason=" + failed.reason() + serverLog());
-    }
-
-    private Behavior<GenerationCommand> onPrepared(Prepared done) {
-        steps.remove(Step.IMAGE);
+    private void onPrepared(StepResult.Provisioned done) {
         done.directory().held().ifPresent(this::watch);
         onSnapshot(done.directory().files().end());
-        if (state == State.ENDING) {
-            return proceedToEnd();
+        if (state == ENDING) {
+            return;
         }
         phases.put("image", done.took());
         port = done.directory().port();
-        files = Optional.of(runStep(
+        files = Optional.of(steps.run(
                 Step.FILES,
                 () -> node.files().writeDataFiles(spec, done.directory().files())));
         fetchWhenPossible();
-        return this;
     }
 
-    private Behavior<GenerationCommand> onLaunched(Launched launched) {
-        steps.remove(Step.LAUNCH);
+    private void onLaunched(StepResult.Launched launched) {
         port = launched.port();
         PostgresProcess server = launched.process();
         if (!isCurrent(server.pid())) {
             watch(server);
         }
         awaitReady(server);
-        return state == State.ENDING ? proceedToEnd() : this;
     }
 
     private void watch(PostgresProcess server) {
         process = Optional.of(server);
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        server.exit().thenAccept(status -> self.tell(new Exited(server.pid(), status)));
-        if (state == State.ENDING) {
+        server.exit().thenAccept(status -> self.tell(new InternalCommand.ServerExited(server.pid(), status)));
+        if (state == ENDING) {
             server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO);
         }
     }
 
-    private Behavior<GenerationCommand> onReady(Ready ready) {
-        if (state == State.STARTING && isCurrent(ready.pid())) {
-            start(Step.VERIFY, () -> {
+    private void onReady(InternalCommand.ServerReady ready) {
+        if (state == STARTING && isCurrent(ready.pid())) {
+            steps.start(Step.VERIFY, () -> {
                 node.files().verifyHistory(spec, recovery.orElseThrow());
-                return new Verified(node.launcher().address(spec, port));
+                return new StepResult.Verified(node.launcher().address(spec, port));
             });
         }
-        return this;
     }
 
-    private Behavior<GenerationCommand> onVerified(Verified verified) {
-        steps.remove(Step.VERIFY);
-        if (state == State.ENDING) {
-            return proceedToEnd();
+    private void onVerified(StepResult.Verified verified) {
+        if (state == ENDING) {
+            return;
         }
         phases.put("postgres", Duration.between(launchedAt, node.clock().instant()));
-        become(State.CONFIGURING, "recovery ended at " + recovery.orElseThrow().end());
+        become(CONFIGURING, "recovery ended at " + recovery.orElseThrow().end());
         arm(node.settings().configureDeadline());
         writer = Optional.of(verified.writer());
         owner.tell(new GenerationEvent.Accepting(spec.generation(), verified.writer()));
@@ -994,31 +777,31 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (spec.configured() == ManagedConfiguration.VERSION && !beginsSegment) {
             serve();
         } else {
-            runStep(Step.CONFIGURE, () -> {
+            steps.run(Step.CONFIGURE, () -> {
                 node.queries().configure(spec, verified.writer());
                 if (beginsSegment) {
                     node.queries().switchWalSegment(verified.writer());
                 }
             });
         }
-        return this;
     }
 
     private void serve() {
-        timers.cancel(Timer.DEADLINE);
+        timers.cancel(DEADLINE);
         lookEvery(PollInterval.ACTIVE);
-        timers.startTimerWithFixedDelay(Timer.STATEMENTS, StatementsDue.INSTANCE, STATEMENTS_INTERVAL);
+        timers.startTimerWithFixedDelay(Timer.POLL_STATEMENTS, STATEMENTS_INTERVAL);
         if (!spec.prepareOnly()) {
             choresDue = true;
-            timers.startSingleTimer(Timer.CHORES, ChoresDue.INSTANCE, CHORES_LATER);
+            timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
         }
-        become(State.SERVING, "managed configuration holds");
+        become(SERVING, "managed configuration holds");
         ActorRef<GenerationCommand> self = getContext().getSelf();
         node.logs()
                 .listen(
                         spec,
                         new ServerLogs.Listener(
-                                () -> self.tell(LoginsChanged.INSTANCE), () -> self.tell(HasLogged.INSTANCE)));
+                                () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
+                                () -> self.tell(InternalCommand.LogAvailable.INSTANCE)));
         node.files().markServing(spec);
         tellLog();
         owner.tell(new GenerationEvent.Configured(
@@ -1027,62 +810,28 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 Collections.unmodifiableMap(new LinkedHashMap<>(phases))));
     }
 
-    private Behavior<GenerationCommand> onExited(Exited exited) {
+    private void onExited(InternalCommand.ServerExited exited) {
         if (!isCurrent(exited.pid())) {
-            return this;
+            return;
         }
         PostgresProcess server = process.orElseThrow();
         process = Optional.empty();
-        if (state == State.ENDING) {
+        if (state == ENDING) {
             if (handedOver) {
                 owner.tell(new GenerationEvent.HandedOver(spec.generation()));
             }
-            return proceedToEnd();
+            return;
         }
-        boolean starting = state == State.PREPARING || state == State.STARTING;
+        boolean starting = state == PREPARING || state == STARTING;
         if (starting && server.portWasTaken() && attempts < PORT_ATTEMPTS) {
             getContext().getLog().info("port was taken meanwhile, trying another: port={}", port);
-            if (state == State.STARTING) {
+            if (state == STARTING) {
                 launch();
             }
-            return this;
+            return;
         }
-        crashed = state == State.SERVING;
+        crashed = state == SERVING;
         end("PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log=" + server.lastError());
-        return proceedToEnd();
-    }
-
-    private Behavior<GenerationCommand> onDeadline(DeadlinePassed passed) {
-        if (passed.state() != state) {
-            return this; // of an earlier state
-        }
-        if (state == State.ENDING) {
-            getContext()
-                    .getLog()
-                    .warn("steps do not end after an interrupt, going on without them: steps={}", steps.keySet());
-            boolean settling = steps.containsKey(Step.SETTLE) || steps.containsKey(Step.LAST_WAL);
-            steps.clear();
-            return settling ? onSettled() : proceedToEnd();
-        }
-        return fail("deadline passed: state=" + state
-                + (state == State.CONFIGURING
-                        ? " hint=the first configuration waits for two Safekeepers to follow"
-                        : "")
-                + serverLog());
-    }
-
-    private Behavior<GenerationCommand> onRemoved(Removed removed) {
-        steps.remove(Step.REMOVE);
-        // Until PostgreSQL is let recover it changes nothing, whatever the control file says that was laid.
-        boolean recovered = attempts > 0 || following.isPresent();
-        return ended(stopRequested && (removed.orderly() || !recovered), reason);
-    }
-
-    private Behavior<GenerationCommand> ended(boolean orderly, String why) {
-        if (!saidEnded) {
-            sayEnded(orderly, why);
-        }
-        return Behaviors.stopped();
     }
 
     private void sayEnded(boolean orderly, String why) {
@@ -1092,66 +841,59 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     /** Ends without regard for what runs. */
-    private Behavior<GenerationCommand> fail(String why) {
-        if (state != State.ENDING || stopRequested) {
+    private void fail(String why) {
+        if (state != ENDING || stopRequested) {
             stopRequested = false;
             end(why);
         }
         process.ifPresent(server -> server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
-        return proceedToEnd();
     }
 
     private void end(String why) {
         reason = why;
-        become(State.ENDING, why);
-        steps.forEach((step, running) -> {
-            if (step != Step.REMOVE) {
-                running.cancel();
-            }
-        });
+        become(ENDING, why);
+        steps.interrupt();
         arm(INTERRUPT_DEADLINE);
     }
 
     /** Removes everything once nothing runs any more. */
-    private Behavior<GenerationCommand> proceedToEnd() {
-        if (steps.isEmpty() && process.isEmpty() && !over) {
+    private void cleanUpIfIdle() {
+        if (state == ENDING && steps.isIdle() && process.isEmpty() && !over) {
             over = true;
             tellLog();
-            timers.cancel(Timer.DEADLINE);
-            timers.cancel(Timer.TICK);
-            timers.cancel(Timer.LOG);
-            timers.cancel(Timer.STATEMENTS);
+            timers.cancel(DEADLINE);
+            timers.cancel(Timer.REPORT_REPLAY);
+            timers.cancel(Timer.SAMPLE);
+            timers.cancel(Timer.FORWARD_LOG);
+            timers.cancel(Timer.POLL_STATEMENTS);
             if (handedOver) {
-                timers.startSingleTimer(RemoveNow.INSTANCE, REMOVE_LATER);
+                timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
             } else if (crashed) {
                 node.files()
                         .publishHotBlocks(
                                 spec); // the next generation looks for what was hot before this one is removed
-                runStep(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
+                steps.run(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
             } else {
                 remove();
             }
         }
-        return this;
     }
 
     /** Nobody reads from it any more; what is left of it is in nobody's way. */
-    private Behavior<GenerationCommand> onSwept() {
+    private void onSwept() {
         sayEnded(false, reason);
-        timers.startSingleTimer(RemoveNow.INSTANCE, REMOVE_LATER);
-        return this;
+        timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
     }
 
-    private Behavior<GenerationCommand> remove() {
+    private void remove() {
         removing = true;
         Optional<WalProvider.Following> incoming = following;
         Optional<FinalCommit> said = farewell;
-        start(Step.REMOVE, () -> {
+        steps.start(Step.REMOVE, () -> {
             said.ifPresent(FinalCommit::close);
             incoming.ifPresent(WalProvider.Following::stop);
-            return new Removed(node.cleanup().remove(spec, !handedOver));
+            return new StepResult.Removed(node.cleanup().remove(spec, !handedOver));
         });
-        return this;
     }
 
     /** Lets the held server recover, or else starts one. */
@@ -1163,48 +905,25 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             awaitReady(process.get());
             return;
         }
-        start(Step.LAUNCH, () -> {
+        steps.start(Step.LAUNCH, () -> {
             int free = node.freePort();
-            return new Launched(node.launcher().launch(spec, from, free), free);
+            return new StepResult.Launched(node.launcher().launch(spec, from, free), free);
         });
     }
 
     private void awaitReady(PostgresProcess server) {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        server.ready().thenRun(() -> self.tell(new Ready(server.pid())));
-    }
-
-    private CompletableFuture<Internal> runStep(Step step, Work work) {
-        Instant began = node.clock().instant();
-        return start(step, () -> {
-            work.run();
-            return new StepDone(step, Duration.between(began, node.clock().instant()));
-        });
-    }
-
-    private CompletableFuture<Internal> start(Step step, Callable<Internal> work) {
-        BlockingStep<Internal> running = BlockingStep.start(node.blocking(), work);
-        steps.put(step, running);
-        getContext()
-                .pipeToSelf(
-                        running.done(),
-                        (answer, failure) -> answer != null ? answer : new StepFailed(step, describe(failure)));
-        return running.done();
-    }
-
-    private static String describe(Throwable failure) {
-        String message = failure.getMessage();
-        return message == null ? failure.getClass().getSimpleName() : message;
+        server.ready().thenRun(() -> self.tell(new InternalCommand.ServerReady(server.pid())));
     }
 
     private void arm(Duration deadline) {
-        timers.startSingleTimer(Timer.DEADLINE, new DeadlinePassed(state), deadline);
+        timers.startSingleTimer(DEADLINE, new InternalCommand.DeadlinePassed(state), deadline);
     }
 
-    private void become(State next, String why) {
+    private void become(GenerationState next, String why) {
         getContext().getLog().info("{} -> {}: {}", state, next, why);
         state = next;
-        if (state == State.CONFIGURING || state == State.ENDING) {
+        if (state == CONFIGURING || state == ENDING) {
             leavePlace();
         }
     }
@@ -1221,7 +940,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private Behavior<GenerationCommand> onPostStop() {
         place.ifPresent(StartQueue.Ticket::release);
         if (!removing) {
-            steps.values().forEach(BlockingStep::cancel);
+            steps.interrupt();
             process.ifPresent(PostgresProcess::kill);
             Optional<WalProvider.Following> incoming = following;
             Optional<FinalCommit> said = farewell;
@@ -1232,5 +951,131 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             });
         }
         return this;
+    }
+
+    private void reportReplay() {
+        if (state == FOLLOWING) {
+            Optional<String> failure = following.orElseThrow().failure();
+            if (failure.isPresent()) {
+                fail(failure.get());
+                return;
+            }
+            owner.tell(new GenerationEvent.Followed(
+                    spec.generation(),
+                    following.orElseThrow().received(),
+                    replayed.get(),
+                    Optional.ofNullable(readable.get())));
+        }
+    }
+
+    private void sample() {
+        if (state == SERVING && !steps.isRunning(Step.SAMPLE)) {
+            Lsn known = snapshot;
+            WriterAddress address = writer.orElseThrow();
+            Optional<ServerUsage> before = usage;
+            process.ifPresent(server -> steps.start(Step.SAMPLE, () -> {
+                ReadThroughFigures cache = node.files().writeStatus(spec, known);
+                node.files().advanceSnapshot(spec, address, known);
+                return new StepResult.Sampled(ServerUsage.ofTree(server.pid(), before), cache);
+            }));
+        }
+    }
+
+    private void onWalFetched(Duration took) {
+        if (state == ENDING) {
+            return;
+        }
+        phases.put("wal", took);
+        if (spec.prepareOnly()) {
+            startFollowing();
+            return;
+        }
+        become(STARTING, "its WAL is there");
+        arm(node.settings().startDeadline());
+        launchedAt = node.clock().instant();
+        launch();
+    }
+
+    private void onConfigured(Duration took) {
+        if (state != ENDING) {
+            phases.put("configure", took);
+            serve();
+        }
+    }
+
+    private void onFatalStepFailed(Step step, String why) {
+        if (state != ENDING) {
+            String name = step.toString().toLowerCase(Locale.ROOT);
+            fail("step failed: step=" + name + " reason=" + why + serverLog());
+        }
+    }
+
+    private void onStatementsFailed(String why) {
+        if (state != ENDING) {
+            getContext().getLog().info("statements are not known now: reason={}", why);
+        }
+    }
+
+    private void onLoginStepFailed(String why) {
+        if (state != ENDING) {
+            upkeepEnded();
+            getContext().getLog().info("logins may be known late: reason={}", why);
+        }
+    }
+
+    private void onPrepareHandOverFailed(String why) {
+        getContext().getLog().info("no preparation for a handoff: reason={}", why);
+        owner.tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty()));
+    }
+
+    private void onSettleFailed(String why) {
+        getContext().getLog().info("sequences were not settled: reason={}", why);
+        onSettled();
+    }
+
+    private void onLastWalFailed(String why) {
+        getContext().getLog().info("stops in order, its last WAL may be missing: reason={}", why);
+        onSettled();
+    }
+
+    private void onSweepFailed(String why) {
+        getContext().getLog().info("processes may be left, removing all at once: reason={}", why);
+        remove();
+    }
+
+    private void onRemoveFailed(String why) {
+        getContext().getLog().error("generation could not be removed: reason={}", why);
+        ended(false, reason + "; what is left could not be removed: " + why);
+    }
+
+    private void onDeadline(GenerationState setIn) {
+        if (setIn != state) {
+            return; // of an earlier state
+        }
+        if (state == ENDING) {
+            Set<Step> abandoned = steps.abandon();
+            getContext()
+                    .getLog()
+                    .warn("steps do not end after an interrupt, going on without them: steps={}", abandoned);
+            if (abandoned.contains(Step.SETTLE) || abandoned.contains(Step.LAST_WAL)) {
+                onSettled();
+            }
+            return;
+        }
+        String hint = state == CONFIGURING ? " hint=the first configuration waits for two Safekeepers to follow" : "";
+        fail("deadline passed: state=" + state + hint + serverLog());
+    }
+
+    private void onRemoved(boolean clean) {
+        // Until PostgreSQL is let recover it changes nothing, whatever the control file says that was laid.
+        boolean recovered = attempts > 0 || following.isPresent();
+        ended(stopRequested && (clean || !recovered), reason);
+    }
+
+    private void ended(boolean orderly, String why) {
+        finished = true;
+        if (!saidEnded) {
+            sayEnded(orderly, why);
+        }
     }
 }

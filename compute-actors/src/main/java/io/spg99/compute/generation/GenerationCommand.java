@@ -82,5 +82,5 @@ public sealed interface GenerationCommand extends ComputeMessage {
     }
 
     /** The generation actor's own timers and adapted replies. */
-    sealed interface Private extends GenerationCommand permits ComputeGeneration.Internal {}
+    sealed interface Private extends GenerationCommand permits InternalCommand {}
 }

@@ -1,0 +1,57 @@
+package io.spg99.compute.generation;
+
+/** The kinds of blocking work that a generation runs on other threads. */
+enum Step {
+    /** Creates the data directory, with a held server if possible. */
+    IMAGE,
+    /** Writes the data files. */
+    FILES,
+    /** Fetches the WAL. */
+    WAL,
+    /** Starts PostgreSQL, if no server is held. */
+    LAUNCH,
+    /** Promotes the standby. */
+    TAKE_OVER,
+    /** Checks where recovery has ended. */
+    VERIFY,
+    /** Applies the managed configuration. */
+    CONFIGURE,
+    /** Opens the connection for the final commit. */
+    PREPARE_HANDOVER("FAREWELL"),
+    /** Samples CPU and memory, and maintains the read-through cache. */
+    SAMPLE,
+    /** Checks that the server still answers. */
+    PROBE("LOOK"),
+    /** Reads the server's statistics. */
+    MEASURE,
+    /** Polls the tenant's statements. */
+    STATEMENTS,
+    /** Reads the login roles. */
+    READ_LOGINS("UPKEEP"),
+    /** Lets the sessions continue that have changed a login. */
+    RELEASE_SESSIONS("LOGINS"),
+    /** Prepares the server for a clean stop. */
+    SETTLE,
+    /** Makes the final commit of a handoff. */
+    LAST_WAL,
+    /** Ends the processes that a crash has left. */
+    SWEEP,
+    /** Removes the generation's processes and files. */
+    REMOVE;
+
+    private final String logName;
+
+    Step() {
+        this.logName = name();
+    }
+
+    Step(String logName) {
+        this.logName = logName;
+    }
+
+    /** The step's name in log lines and in the reason of a generation's end. */
+    @Override
+    public String toString() {
+        return logName;
+    }
+}

@@ -1,0 +1,36 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
+import java.util.Optional;
+
+/** How a {@link Step} has ended. Every step that is started ends with exactly one result. */
+sealed interface StepResult {
+
+    /** The step has succeeded and has no value to return. */
+    record Done(Duration took) implements StepResult {}
+
+    /** The step has thrown an exception, or was interrupted. */
+    record Failed(String reason) implements StepResult {}
+
+    record Provisioned(ServerProvisioner.Directory directory, Duration took) implements StepResult {}
+
+    record Launched(PostgresProcess process, int port) implements StepResult {}
+
+    record Verified(WriterAddress writer) implements StepResult {}
+
+    record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache) implements StepResult {}
+
+    record Measured(GenerationEvent.Figures figures) implements StepResult {}
+
+    record StatementsPolled(AgentQueries.Statements statements) implements StepResult {}
+
+    record LoginsRead(AgentQueries.Logins logins) implements StepResult {}
+
+    record FinalCommitPrepared(FinalCommit finalCommit) implements StepResult {}
+
+    /** @param clean whether PostgreSQL had shut down cleanly, or was never started */
+    record Removed(boolean clean) implements StepResult {}
+}

@@ -1,0 +1,90 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.generation.InternalCommand.StepEnded;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/** Runs a generation's blocking steps on other threads, and sends each result to the actor as a {@link StepEnded}. */
+final class Steps {
+
+    @FunctionalInterface
+    interface Work {
+        void run() throws Exception;
+    }
+
+    private final ActorContext<GenerationCommand> context;
+    private final Executor blocking;
+    private final Clock clock;
+
+    /** The steps whose result the actor has not handled yet. */
+    private final Map<Step, BlockingStep<StepResult>> running = new EnumMap<>(Step.class);
+
+    Steps(ActorContext<GenerationCommand> context, Executor blocking, Clock clock) {
+        this.context = context;
+        this.blocking = blocking;
+        this.clock = clock;
+    }
+
+    /** Starts a step that returns its own result. {@code work} must not touch the actor's mutable state. */
+    CompletableFuture<StepResult> start(Step step, Callable<StepResult> work) {
+        BlockingStep<StepResult> started = BlockingStep.start(blocking, work);
+        running.put(step, started);
+        context.pipeToSelf(
+                started.done(),
+                (result, failure) ->
+                        new StepEnded(step, result != null ? result : new StepResult.Failed(describe(failure))));
+        return started.done();
+    }
+
+    /** Starts a step whose result is {@link StepResult.Done}. */
+    CompletableFuture<StepResult> run(Step step, Work work) {
+        Instant began = clock.instant();
+        return start(step, () -> {
+            work.run();
+            return new StepResult.Done(Duration.between(began, clock.instant()));
+        });
+    }
+
+    void ended(Step step) {
+        running.remove(step);
+    }
+
+    boolean isRunning(Step step) {
+        return running.containsKey(step);
+    }
+
+    boolean isIdle() {
+        return running.isEmpty();
+    }
+
+    /** Interrupts all steps but the removal. Each counts as running until its result arrives. */
+    void interrupt() {
+        running.forEach((step, work) -> {
+            if (step != Step.REMOVE) {
+                work.cancel();
+            }
+        });
+    }
+
+    /** Stops waiting for the running steps, and returns them. Their results may still arrive. */
+    Set<Step> abandon() {
+        Set<Step> abandoned = EnumSet.noneOf(Step.class);
+        abandoned.addAll(running.keySet());
+        running.clear();
+        return abandoned;
+    }
+
+    private static String describe(Throwable failure) {
+        String message = failure.getMessage();
+        return message == null ? failure.getClass().getSimpleName() : message;
+    }
+}

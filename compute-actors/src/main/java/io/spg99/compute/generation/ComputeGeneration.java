@@ -79,9 +79,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** How often one that waits for its turn says so: its owner gives up after a minute without a word. */
     private static final Duration IN_LINE_INTERVAL = Duration.ofSeconds(5);
 
-    /** One that has much to replay, or waits for a quorum, does not keep others from starting for longer than this. */
-    private static final Duration PLACE_LIMIT = Duration.ofSeconds(2);
-
     /** How often a candidate says how far it is, and a writer what it uses. */
     private static final Duration FOLLOWED_INTERVAL = Duration.ofMillis(100);
 
@@ -120,11 +117,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
-    /** In the line of starts, and later in that of chores. */
-    private Optional<StartQueue.Ticket> place = Optional.empty();
-
+    private final GenerationServer server;
+    private final Admission admission;
     private GenerationState state = WAITING;
-    private Optional<PostgresProcess> process = Optional.empty();
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
     private Optional<CompletableFuture<StepResult>> files = Optional.empty();
 
@@ -133,7 +128,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** What the last writer left; looked for once it is known where this generation begins. */
     private Optional<Prefetch<Estate>> estate = Optional.empty();
 
-    private Optional<WriterAddress> writer = Optional.empty();
     private int port;
     private int attempts;
     private Instant launchedAt;
@@ -250,23 +244,19 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.node = node;
         this.owner = owner;
         this.steps = new Steps(context, node.blocking(), node.clock());
+        GenerationContext shared = new GenerationContext(
+                spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
         this.statements = new StatementWatch(spec.databaseName());
+        this.server = new GenerationServer(shared);
+        this.admission = new Admission(shared);
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
-        if (!inLine || join(node.startQueue(), since)) {
+        if (!inLine || admission.request(node.startQueue(), since)) {
             prepare();
         } else {
             timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, IN_LINE_INTERVAL);
         }
-    }
-
-    /** @return true if it need not wait for {@link InternalCommand.Admitted} */
-    private boolean join(StartQueue line, Instant since) {
-        ActorRef<GenerationCommand> self = getContext().getSelf();
-        StartQueue.Ticket taken = line.join(since, () -> self.tell(InternalCommand.Admitted.INSTANCE));
-        place = Optional.of(taken);
-        return taken.isAdmitted();
     }
 
     private void onInLine() {
@@ -285,15 +275,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    /** Others may start meanwhile, or instead. */
-    private void leavePlace() {
-        timers.cancel(Timer.RELEASE_TICKET);
-        place.ifPresent(StartQueue.Ticket::release);
-    }
-
     private void prepare() {
         become(PREPARING, "its turn has come");
-        timers.startSingleTimer(Timer.RELEASE_TICKET, PLACE_LIMIT);
+        admission.limitHoldTime();
         Instant began = node.clock().instant();
         steps.start(
                 Step.IMAGE,
@@ -343,13 +327,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onTimer(Timer timer) {
         switch (timer) {
             case REPORT_QUEUED -> onInLine();
-            case RELEASE_TICKET -> leavePlace();
+            case RELEASE_TICKET -> admission.release();
             case REPORT_REPLAY -> reportReplay();
             case SAMPLE -> sample();
             case FORWARD_LOG -> tellLog();
             case POLL_STATEMENTS -> onStatementsDue();
             case DEFERRED_TASKS -> onChoresDue();
-            case STOP_AFTER_HANDOVER -> onLeave();
+            case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> remove();
         }
     }
@@ -441,7 +425,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void onTakeOver(Recovery end) {
-        if (state != FOLLOWING || process.isEmpty()) {
+        if (state != FOLLOWING || server.process().isEmpty()) {
             fail("cannot take over: state=" + state);
             return;
         }
@@ -451,23 +435,23 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         launchedAt = node.clock().instant();
         Recovery followed = recovery.orElseThrow();
         recovery = Optional.of(end);
-        PostgresProcess server = process.get();
+        PostgresProcess running = server.process().get();
         WalProvider.Following incoming = following.orElseThrow();
         steps.run(
                 Step.TAKE_OVER,
-                () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, server));
+                () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, running));
     }
 
     private void onLook() {
         if (state == SERVING && !steps.isRunning(Step.PROBE)) {
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             steps.run(Step.PROBE, () -> node.queries().probe(address));
         }
     }
 
     private void onPrepareHandOver() {
         if (state == SERVING && !steps.isRunning(Step.PREPARE_HANDOVER)) {
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             Optional<FinalCommit> before = farewell;
             Consumer<WriterAddress> lastLook = lastLook();
             steps.start(Step.PREPARE_HANDOVER, () -> {
@@ -512,7 +496,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void measure() {
         if (state == SERVING && !steps.isRunning(Step.MEASURE)) {
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             steps.start(
                     Step.MEASURE, () -> new StepResult.Measured(node.queries().measure(spec, address)));
         }
@@ -538,7 +522,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             usedSinceLook = false;
             List<String> ids = List.copyOf(toCancel);
             toCancel.clear();
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             steps.start(
                     Step.STATEMENTS,
                     () -> new StepResult.StatementsPolled(node.queries().pollStatements(statements, address, ids)));
@@ -578,7 +562,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (node.startQueue().hasWaiters() && putOff < CHORES_PUT_OFF) {
             putOff++;
             timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
-        } else if (join(node.deferredTasks(), launchedAt)) {
+        } else if (admission.request(node.deferredTasks(), launchedAt)) {
             doChores();
         }
     }
@@ -586,8 +570,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** What a start leaves for later: autovacuum, without which the guard lets a held server begin, figures, and a look at logins. */
     private void doChores() {
         choresDue = false;
-        timers.startSingleTimer(Timer.RELEASE_TICKET, PLACE_LIMIT);
-        process.ifPresent(PostgresProcess::startAutovacuum);
+        admission.limitHoldTime();
+        server.process().ifPresent(PostgresProcess::startAutovacuum);
         if (measureLater) {
             measureLater = false;
             measure();
@@ -598,7 +582,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** The look at logins takes longest of the chores; a change of logins may ask for one before their turn. */
     private void upkeepEnded() {
         if (!choresDue) {
-            leavePlace();
+            admission.release();
         }
     }
 
@@ -607,7 +591,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         loginsChanged = true;
         if (state == SERVING && !steps.isRunning(Step.READ_LOGINS) && toldLogins.isEmpty()) {
             loginsChanged = false;
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             steps.start(
                     Step.READ_LOGINS,
                     () -> new StepResult.LoginsRead(node.queries().repairAndReadLogins(spec, address)));
@@ -692,13 +676,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         timers.startSingleTimer(Timer.STOP_AFTER_HANDOVER, LEAVE_LATER);
     }
 
-    private void onLeave() {
-        process.ifPresent(server -> server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
-    }
-
     private void onStop() {
         if (state != ENDING) {
-            Optional<WriterAddress> serving = state == SERVING ? writer : Optional.empty();
+            Optional<WriterAddress> serving = state == SERVING ? Optional.of(server.address()) : Optional.empty();
             stopRequested = true;
             end("stopped on request");
             Consumer<WriterAddress> lastLook = lastLook();
@@ -707,24 +687,19 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                         lastLook.accept(address);
                         node.queries().settle(spec, address);
                     }),
-                    this::stopServer);
+                    server::stopFast);
         }
-    }
-
-    private void stopServer() {
-        process.ifPresent(
-                server -> server.stop(PostgresProcess.Stop.FAST, node.settings().stopDeadline()));
     }
 
     /** Whether or not it worked: without it sequences go on some values later, as after a crash. */
     private void onSettled() {
         if (stopRequested) {
-            stopServer();
+            server.stopFast();
         }
     }
 
     private void onPrepared(StepResult.Provisioned done) {
-        done.directory().held().ifPresent(this::watch);
+        done.directory().held().ifPresent(server::watch);
         onSnapshot(done.directory().files().end());
         if (state == ENDING) {
             return;
@@ -739,24 +714,15 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onLaunched(StepResult.Launched launched) {
         port = launched.port();
-        PostgresProcess server = launched.process();
-        if (!isCurrent(server.pid())) {
-            watch(server);
+        PostgresProcess running = launched.process();
+        if (!server.isCurrent(running.pid())) {
+            server.watch(running);
         }
-        awaitReady(server);
-    }
-
-    private void watch(PostgresProcess server) {
-        process = Optional.of(server);
-        ActorRef<GenerationCommand> self = getContext().getSelf();
-        server.exit().thenAccept(status -> self.tell(new InternalCommand.ServerExited(server.pid(), status)));
-        if (state == ENDING) {
-            server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO);
-        }
+        awaitReady(running);
     }
 
     private void onReady(InternalCommand.ServerReady ready) {
-        if (state == STARTING && isCurrent(ready.pid())) {
+        if (state == STARTING && server.isCurrent(ready.pid())) {
             steps.start(Step.VERIFY, () -> {
                 node.files().verifyHistory(spec, recovery.orElseThrow());
                 return new StepResult.Verified(node.launcher().address(spec, port));
@@ -771,7 +737,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         phases.put("postgres", Duration.between(launchedAt, node.clock().instant()));
         become(CONFIGURING, "recovery ended at " + recovery.orElseThrow().end());
         arm(node.settings().configureDeadline());
-        writer = Optional.of(verified.writer());
+        server.acceptsAt(verified.writer());
         owner.tell(new GenerationEvent.Accepting(spec.generation(), verified.writer()));
         boolean beginsSegment = spec.generation() % GENERATIONS_OF_SEGMENT == 0;
         if (spec.configured() == ManagedConfiguration.VERSION && !beginsSegment) {
@@ -811,11 +777,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void onExited(InternalCommand.ServerExited exited) {
-        if (!isCurrent(exited.pid())) {
+        if (!server.isCurrent(exited.pid())) {
             return;
         }
-        PostgresProcess server = process.orElseThrow();
-        process = Optional.empty();
+        PostgresProcess running = server.exited();
         if (state == ENDING) {
             if (handedOver) {
                 owner.tell(new GenerationEvent.HandedOver(spec.generation()));
@@ -823,7 +788,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             return;
         }
         boolean starting = state == PREPARING || state == STARTING;
-        if (starting && server.portWasTaken() && attempts < PORT_ATTEMPTS) {
+        if (starting && running.portWasTaken() && attempts < PORT_ATTEMPTS) {
             getContext().getLog().info("port was taken meanwhile, trying another: port={}", port);
             if (state == STARTING) {
                 launch();
@@ -831,7 +796,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             return;
         }
         crashed = state == SERVING;
-        end("PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log=" + server.lastError());
+        end("PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log="
+                + running.lastError());
     }
 
     private void sayEnded(boolean orderly, String why) {
@@ -846,7 +812,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             stopRequested = false;
             end(why);
         }
-        process.ifPresent(server -> server.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
+        server.stopImmediately();
     }
 
     private void end(String why) {
@@ -858,7 +824,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** Removes everything once nothing runs any more. */
     private void cleanUpIfIdle() {
-        if (state == ENDING && steps.isIdle() && process.isEmpty() && !over) {
+        if (state == ENDING && steps.isIdle() && server.process().isEmpty() && !over) {
             over = true;
             tellLog();
             timers.cancel(DEADLINE);
@@ -900,9 +866,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void launch() {
         attempts++;
         Recovery from = recovery.orElseThrow();
-        if (process.isPresent()) {
-            node.launcher().recover(process.get(), from);
-            awaitReady(process.get());
+        if (server.process().isPresent()) {
+            node.launcher().recover(server.process().get(), from);
+            awaitReady(server.process().get());
             return;
         }
         steps.start(Step.LAUNCH, () -> {
@@ -911,9 +877,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         });
     }
 
-    private void awaitReady(PostgresProcess server) {
+    private void awaitReady(PostgresProcess running) {
         ActorRef<GenerationCommand> self = getContext().getSelf();
-        server.ready().thenRun(() -> self.tell(new InternalCommand.ServerReady(server.pid())));
+        running.ready().thenRun(() -> self.tell(new InternalCommand.ServerReady(running.pid())));
     }
 
     private void arm(Duration deadline) {
@@ -924,24 +890,16 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         getContext().getLog().info("{} -> {}: {}", state, next, why);
         state = next;
         if (state == CONFIGURING || state == ENDING) {
-            leavePlace();
+            admission.release();
         }
-    }
-
-    private boolean isCurrent(long pid) {
-        return process.isPresent() && process.get().pid() == pid;
-    }
-
-    private String serverLog() {
-        return process.map(server -> " log=" + server.lastError()).orElse("");
     }
 
     /** The owner or the whole system stopped: no time for an orderly end. */
     private Behavior<GenerationCommand> onPostStop() {
-        place.ifPresent(StartQueue.Ticket::release);
+        admission.release();
         if (!removing) {
             steps.interrupt();
-            process.ifPresent(PostgresProcess::kill);
+            server.process().ifPresent(PostgresProcess::kill);
             Optional<WalProvider.Following> incoming = following;
             Optional<FinalCommit> said = farewell;
             BlockingStep.start(node.blocking(), () -> {
@@ -971,13 +929,14 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void sample() {
         if (state == SERVING && !steps.isRunning(Step.SAMPLE)) {
             Lsn known = snapshot;
-            WriterAddress address = writer.orElseThrow();
+            WriterAddress address = server.address();
             Optional<ServerUsage> before = usage;
-            process.ifPresent(server -> steps.start(Step.SAMPLE, () -> {
-                ReadThroughFigures cache = node.files().writeStatus(spec, known);
-                node.files().advanceSnapshot(spec, address, known);
-                return new StepResult.Sampled(ServerUsage.ofTree(server.pid(), before), cache);
-            }));
+            server.process()
+                    .ifPresent(running -> steps.start(Step.SAMPLE, () -> {
+                        ReadThroughFigures cache = node.files().writeStatus(spec, known);
+                        node.files().advanceSnapshot(spec, address, known);
+                        return new StepResult.Sampled(ServerUsage.ofTree(running.pid(), before), cache);
+                    }));
         }
     }
 
@@ -1006,7 +965,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onFatalStepFailed(Step step, String why) {
         if (state != ENDING) {
             String name = step.toString().toLowerCase(Locale.ROOT);
-            fail("step failed: step=" + name + " reason=" + why + serverLog());
+            fail("step failed: step=" + name + " reason=" + why + server.lastErrorSuffix());
         }
     }
 
@@ -1063,7 +1022,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             return;
         }
         String hint = state == CONFIGURING ? " hint=the first configuration waits for two Safekeepers to follow" : "";
-        fail("deadline passed: state=" + state + hint + serverLog());
+        fail("deadline passed: state=" + state + hint + server.lastErrorSuffix());
     }
 
     private void onRemoved(boolean clean) {

@@ -1,0 +1,70 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
+import java.util.Optional;
+
+/** A generation's PostgreSQL server: its current process, and its address once recovery is verified. */
+final class GenerationServer {
+
+    private final GenerationContext context;
+
+    /** Empty before the launch and after the exit. A start has several processes in turn if a port was taken. */
+    private Optional<PostgresProcess> process = Optional.empty();
+
+    /** Present from CONFIGURING on. */
+    private Optional<WriterAddress> address = Optional.empty();
+
+    GenerationServer(GenerationContext context) {
+        this.context = context;
+    }
+
+    Optional<PostgresProcess> process() {
+        return process;
+    }
+
+    boolean isCurrent(long pid) {
+        return process.isPresent() && process.get().pid() == pid;
+    }
+
+    /** Makes {@code started} the current process. A process that arrives during the shutdown is stopped at once. */
+    void watch(PostgresProcess started) {
+        process = Optional.of(started);
+        started.exit()
+                .thenAccept(status -> context.self().tell(new InternalCommand.ServerExited(started.pid(), status)));
+        if (context.isEnding()) {
+            stopImmediately();
+        }
+    }
+
+    /** Forgets the current process, which has exited, and returns it. */
+    PostgresProcess exited() {
+        PostgresProcess exited = process.orElseThrow();
+        process = Optional.empty();
+        return exited;
+    }
+
+    void acceptsAt(WriterAddress verified) {
+        address = Optional.of(verified);
+    }
+
+    WriterAddress address() {
+        return address.orElseThrow();
+    }
+
+    /** Asks for PostgreSQL's fast shutdown, which writes a checkpoint. */
+    void stopFast() {
+        process.ifPresent(running -> running.stop(
+                PostgresProcess.Stop.FAST, context.node().settings().stopDeadline()));
+    }
+
+    void stopImmediately() {
+        process.ifPresent(running -> running.stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO));
+    }
+
+    /** The server's last error, to be appended to the reason of a failure; empty if no server runs. */
+    String lastErrorSuffix() {
+        return process.map(running -> " log=" + running.lastError()).orElse("");
+    }
+}

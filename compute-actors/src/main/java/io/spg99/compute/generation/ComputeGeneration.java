@@ -11,26 +11,19 @@ import static io.spg99.compute.generation.GenerationState.WAITING;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.image.Estate;
-import io.spg99.compute.log.LogLine;
-import io.spg99.compute.statement.StatementFigures;
-import io.spg99.compute.statement.StatementWatch;
 import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -85,15 +78,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Each has a file of its own for its part of a segment at every Safekeeper, and the old ones go with the whole segment. */
     private static final int GENERATIONS_OF_SEGMENT = 500;
 
-    /** What a server logs is told together with what comes in this time after it. */
-    private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
-
-    /** What statements took since the last look is lost if the server crashes. */
-    private static final Duration STATEMENTS_INTERVAL = Duration.ofMinutes(1);
-
-    /** Statements of one message: each has up to 1 kB of text. */
-    private static final int EXECUTED_AT_ONCE = 50;
-
     /** The first client is through by then, and nothing needs to be vacuumed sooner. */
     private static final Duration CHORES_LATER = Duration.ofSeconds(1);
 
@@ -119,6 +103,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private final GenerationServer server;
     private final Admission admission;
+    private final ServerMonitor monitor;
+    private final StatementMonitor statements;
     private GenerationState state = WAITING;
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
     private Optional<CompletableFuture<StepResult>> files = Optional.empty();
@@ -141,17 +127,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** True if a candidate goes on where this generation ends. */
     private boolean handedOver;
 
-    private final PollInterval pollInterval = new PollInterval();
-
-    /** As the timer for looks at the server was set; zero before it serves. */
-    private Duration lookInterval = Duration.ZERO;
-
-    /** What the server had used at the last look. */
-    private Optional<ServerUsage> usage = Optional.empty();
-
-    /** Somebody has used it since its statements were looked at. */
-    private boolean usedSinceLook;
-
     /** Since the last PrepareHandOver. */
     private Optional<FinalCommit> farewell = Optional.empty();
 
@@ -167,14 +142,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** True if logins have changed since the running look at them began. */
     private boolean loginsChanged;
 
-    private final StatementWatch statements;
-
-    /** Ids of statements to be cancelled by the next look. */
-    private final Set<String> toCancel = new HashSet<>();
-
-    /** True if somebody wants to look since the running look began. */
-    private boolean lookAgain;
-
     /** Told to the owner, which has not said yet that Gateways know them. */
     private Optional<AgentQueries.Logins> toldLogins = Optional.empty();
 
@@ -186,9 +153,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** Likewise: where a candidate takes connections that may read. */
     private final AtomicReference<@Nullable WriterAddress> readable = new AtomicReference<>();
-
-    /** End of the newest snapshot heard of; zero before the first. */
-    private Lsn snapshot = Lsn.ZERO;
 
     /** True if PostgreSQL ended by itself while it served. */
     private boolean crashed;
@@ -246,9 +210,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.steps = new Steps(context, node.blocking(), node.clock());
         GenerationContext shared = new GenerationContext(
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
-        this.statements = new StatementWatch(spec.databaseName());
+
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
+        this.monitor = new ServerMonitor(shared, server);
+        this.statements = new StatementMonitor(shared, server);
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
@@ -300,11 +266,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Recover recover -> onRecover(recover);
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
-            case GenerationCommand.SnapshotPublished published -> onSnapshot(published.end());
-            case GenerationCommand.Attend attend -> onAttend();
-            case GenerationCommand.Look look -> onLook();
+            case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published.end());
+            case GenerationCommand.Attend attend -> monitor.sampleOften();
+            case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Measure measure -> onMeasure();
-            case GenerationCommand.LookAtStatements look -> onStatements(look.cancel());
+            case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsKnown known -> onLoginsKnown();
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
             case GenerationCommand.HandOver handOver -> onHandOver();
@@ -314,8 +280,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case InternalCommand.ServerReady ready -> onReady(ready);
             case InternalCommand.ServerExited exited -> onExited(exited);
             case InternalCommand.LoginsChanged changed -> onLoginsChanged();
-            case InternalCommand.LogAvailable available -> onHasLogged();
-            case InternalCommand.LastStatements last -> onExecuted(last.executed());
+            case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
+            case InternalCommand.LastStatements last -> statements.report(last.executed());
             case InternalCommand.DeadlinePassed passed -> onDeadline(passed.state());
             case StepEnded ended -> onStepEnded(ended.step(), ended.result());
             case Timer timer -> onTimer(timer);
@@ -329,9 +295,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case REPORT_QUEUED -> onInLine();
             case RELEASE_TICKET -> admission.release();
             case REPORT_REPLAY -> reportReplay();
-            case SAMPLE -> sample();
-            case FORWARD_LOG -> tellLog();
-            case POLL_STATEMENTS -> onStatementsDue();
+            case SAMPLE -> monitor.sample();
+            case FORWARD_LOG -> monitor.forwardLog();
+            case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> onChoresDue();
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> remove();
@@ -346,9 +312,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Provisioned provisioned -> onPrepared(provisioned);
             case StepResult.Launched launched -> onLaunched(launched);
             case StepResult.Verified verified -> onVerified(verified);
-            case StepResult.Sampled sampled -> onSampled(sampled);
-            case StepResult.Measured measured -> onCounted(measured.figures());
-            case StepResult.StatementsPolled polled -> onLooked(polled.statements());
+            case StepResult.Sampled sampled -> monitor.onSampled(sampled);
+            case StepResult.Measured measured -> owner.tell(measured.figures());
+            case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
             case StepResult.LoginsRead read -> onKept(read.logins());
             case StepResult.FinalCommitPrepared prepared -> onFarewellReady(prepared);
             case StepResult.Removed removed -> onRemoved(removed.clean());
@@ -375,7 +341,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         switch (step) {
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE -> onFatalStepFailed(step, reason);
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
-            case STATEMENTS -> onStatementsFailed(reason);
+            case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
             case PREPARE_HANDOVER -> onPrepareHandOverFailed(reason);
             case SETTLE -> onSettleFailed(reason);
@@ -442,21 +408,14 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, running));
     }
 
-    private void onLook() {
-        if (state == SERVING && !steps.isRunning(Step.PROBE)) {
-            WriterAddress address = server.address();
-            steps.run(Step.PROBE, () -> node.queries().probe(address));
-        }
-    }
-
     private void onPrepareHandOver() {
         if (state == SERVING && !steps.isRunning(Step.PREPARE_HANDOVER)) {
             WriterAddress address = server.address();
             Optional<FinalCommit> before = farewell;
-            Consumer<WriterAddress> lastLook = lastLook();
+            Runnable lastPoll = statements.lastPoll();
             steps.start(Step.PREPARE_HANDOVER, () -> {
                 before.ifPresent(FinalCommit::close);
-                lastLook.accept(address); // when it hands over, clients wait
+                lastPoll.run(); // when it hands over, clients wait
                 return new StepResult.FinalCommitPrepared(node.queries().prepareFinalCommit(spec, address));
             });
         }
@@ -471,87 +430,15 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 spec.generation(), ready.finalCommit().oldestTransaction()));
     }
 
-    private void onHasLogged() {
-        timers.startSingleTimer(Timer.FORWARD_LOG, LOG_INTERVAL);
-    }
-
-    private void tellLog() {
-        for (List<LogLine> lines = node.logs().take(spec);
-                !lines.isEmpty();
-                lines = node.logs().take(spec)) {
-            owner.tell(new GenerationEvent.Logged(spec.generation(), lines));
-        }
-    }
-
     /** Is asked for only when somebody has used the server. */
     private void onMeasure() {
-        usedSinceLook = true;
+        statements.markUsed();
         // It takes a session: where many have just started, that is one of the chores.
         measureLater = choresDue
                 && (node.startQueue().hasWaiters() || node.deferredTasks().hasWaiters());
         if (!measureLater) {
-            measure();
+            monitor.measure();
         }
-    }
-
-    private void measure() {
-        if (state == SERVING && !steps.isRunning(Step.MEASURE)) {
-            WriterAddress address = server.address();
-            steps.start(
-                    Step.MEASURE, () -> new StepResult.Measured(node.queries().measure(spec, address)));
-        }
-    }
-
-    private void onCounted(GenerationEvent.Figures figures) {
-        owner.tell(figures);
-    }
-
-    /** Each look is a session, which a server that nobody uses would have to begin and end for nothing. */
-    private void onStatementsDue() {
-        if (usedSinceLook) {
-            onStatements(List.of());
-        }
-    }
-
-    /** One look at a time; who comes meanwhile is answered by it, and by another one, which cancels what it was to cancel. */
-    private void onStatements(List<String> cancel) {
-        toCancel.addAll(cancel);
-        lookAgain = true;
-        if (state == SERVING && !steps.isRunning(Step.STATEMENTS)) {
-            lookAgain = false;
-            usedSinceLook = false;
-            List<String> ids = List.copyOf(toCancel);
-            toCancel.clear();
-            WriterAddress address = server.address();
-            steps.start(
-                    Step.STATEMENTS,
-                    () -> new StepResult.StatementsPolled(node.queries().pollStatements(statements, address, ids)));
-        }
-    }
-
-    private void onLooked(AgentQueries.Statements looked) {
-        onExecuted(looked.executed());
-        owner.tell(new GenerationEvent.Running(spec.generation(), looked.running(), looked.cancelled()));
-        if (state == ENDING) {
-            return;
-        }
-        if (lookAgain) {
-            onStatements(List.of());
-        }
-    }
-
-    private void onExecuted(List<StatementFigures> executed) {
-        for (int from = 0; from < executed.size(); from += EXECUTED_AT_ONCE) {
-            int to = Math.min(executed.size(), from + EXECUTED_AT_ONCE);
-            owner.tell(new GenerationEvent.Executed(spec.generation(), executed.subList(from, to)));
-        }
-    }
-
-    /** For a step after which there may be nothing to look at. */
-    private Consumer<WriterAddress> lastLook() {
-        ActorRef<GenerationCommand> self = getContext().getSelf();
-        return address -> self.tell(
-                new InternalCommand.LastStatements(node.queries().pollStatementsBeforeStop(statements, address)));
     }
 
     /** Those who start come first. When they are through, all that have waited for that would be in their clients' way at once. */
@@ -574,7 +461,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         server.process().ifPresent(PostgresProcess::startAutovacuum);
         if (measureLater) {
             measureLater = false;
-            measure();
+            monitor.measure();
         }
         onLoginsChanged();
     }
@@ -620,44 +507,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    /** What the server reads through, and what it says of itself, follows with the next look. */
-    private void onSnapshot(Lsn end) {
-        boolean newer = end.isAfter(snapshot);
-        snapshot = Lsn.max(snapshot, end);
-        if (newer) {
-            onAttend();
-        }
-    }
-
-    private void onAttend() {
-        if (state == SERVING) {
-            lookEvery(pollInterval.reset());
-        }
-    }
-
-    private void onSampled(StepResult.Sampled sampled) {
-        if (state == ENDING) {
-            return;
-        }
-        usage = sampled.usage();
-        usage.ifPresent(now -> {
-            lookEvery(pollInterval.afterSample(now.cpu()));
-            owner.tell(new GenerationEvent.Load(
-                    spec.generation(),
-                    now.cpu(),
-                    now.memory(),
-                    sampled.cache().misses(),
-                    sampled.cache().evictedBlocks()));
-        });
-    }
-
-    private void lookEvery(Duration interval) {
-        if (!interval.equals(lookInterval)) {
-            lookInterval = interval;
-            timers.startTimerWithFixedDelay(Timer.SAMPLE, interval);
-        }
-    }
-
     private void onHandOver() {
         handedOver = true;
         if (state == SERVING && farewell.isPresent()) {
@@ -681,12 +530,14 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             Optional<WriterAddress> serving = state == SERVING ? Optional.of(server.address()) : Optional.empty();
             stopRequested = true;
             end("stopped on request");
-            Consumer<WriterAddress> lastLook = lastLook();
             serving.ifPresentOrElse(
-                    address -> steps.run(Step.SETTLE, () -> {
-                        lastLook.accept(address);
-                        node.queries().settle(spec, address);
-                    }),
+                    address -> {
+                        Runnable lastPoll = statements.lastPoll();
+                        steps.run(Step.SETTLE, () -> {
+                            lastPoll.run();
+                            node.queries().settle(spec, address);
+                        });
+                    },
                     server::stopFast);
         }
     }
@@ -700,7 +551,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onPrepared(StepResult.Provisioned done) {
         done.directory().held().ifPresent(server::watch);
-        onSnapshot(done.directory().files().end());
+        monitor.onSnapshot(done.directory().files().end());
         if (state == ENDING) {
             return;
         }
@@ -754,8 +605,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void serve() {
         timers.cancel(DEADLINE);
-        lookEvery(PollInterval.ACTIVE);
-        timers.startTimerWithFixedDelay(Timer.POLL_STATEMENTS, STATEMENTS_INTERVAL);
+        monitor.start();
+        statements.start();
         if (!spec.prepareOnly()) {
             choresDue = true;
             timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
@@ -769,7 +620,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                                 () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
                                 () -> self.tell(InternalCommand.LogAvailable.INSTANCE)));
         node.files().markServing(spec);
-        tellLog();
+        monitor.forwardLog();
         owner.tell(new GenerationEvent.Configured(
                 spec.generation(),
                 ManagedConfiguration.VERSION,
@@ -826,12 +677,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void cleanUpIfIdle() {
         if (state == ENDING && steps.isIdle() && server.process().isEmpty() && !over) {
             over = true;
-            tellLog();
+            monitor.stop();
             timers.cancel(DEADLINE);
             timers.cancel(Timer.REPORT_REPLAY);
-            timers.cancel(Timer.SAMPLE);
-            timers.cancel(Timer.FORWARD_LOG);
-            timers.cancel(Timer.POLL_STATEMENTS);
+            statements.stop();
             if (handedOver) {
                 timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
             } else if (crashed) {
@@ -926,20 +775,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void sample() {
-        if (state == SERVING && !steps.isRunning(Step.SAMPLE)) {
-            Lsn known = snapshot;
-            WriterAddress address = server.address();
-            Optional<ServerUsage> before = usage;
-            server.process()
-                    .ifPresent(running -> steps.start(Step.SAMPLE, () -> {
-                        ReadThroughFigures cache = node.files().writeStatus(spec, known);
-                        node.files().advanceSnapshot(spec, address, known);
-                        return new StepResult.Sampled(ServerUsage.ofTree(running.pid(), before), cache);
-                    }));
-        }
-    }
-
     private void onWalFetched(Duration took) {
         if (state == ENDING) {
             return;
@@ -966,12 +801,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (state != ENDING) {
             String name = step.toString().toLowerCase(Locale.ROOT);
             fail("step failed: step=" + name + " reason=" + why + server.lastErrorSuffix());
-        }
-    }
-
-    private void onStatementsFailed(String why) {
-        if (state != ENDING) {
-            getContext().getLog().info("statements are not known now: reason={}", why);
         }
     }
 

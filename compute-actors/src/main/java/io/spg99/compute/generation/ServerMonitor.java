@@ -1,0 +1,130 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.log.LogLine;
+import io.spg99.storage.readthrough.ReadThroughFigures;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Reports a server's load, statistics and log to the generation's owner, and probes the server on request. */
+final class ServerMonitor {
+
+    /** Log lines that arrive within this time after the first one are forwarded together. */
+    private static final Duration LOG_DELAY = Duration.ofSeconds(1);
+
+    private final GenerationContext context;
+    private final GenerationSpec spec;
+    private final ComputeNode node;
+    private final GenerationServer server;
+    private final PollInterval pollInterval = new PollInterval();
+
+    /** The interval of the running sample timer; zero before the generation serves. */
+    private Duration sampleInterval = Duration.ZERO;
+
+    /** The previous sample. */
+    private Optional<ServerUsage> usage = Optional.empty();
+
+    /** The end of the newest known snapshot; zero before the first. */
+    private Lsn snapshot = Lsn.ZERO;
+
+    ServerMonitor(GenerationContext context, GenerationServer server) {
+        this.context = context;
+        this.spec = context.spec();
+        this.node = context.node();
+        this.server = server;
+    }
+
+    void start() {
+        sampleEvery(PollInterval.ACTIVE);
+    }
+
+    /** Forwards the rest of the log and cancels the timers. */
+    void stop() {
+        forwardLog();
+        context.timers().cancel(Timer.SAMPLE);
+        context.timers().cancel(Timer.FORWARD_LOG);
+    }
+
+    /** The next sample switches the read-through cache and the status file to the new snapshot. */
+    void onSnapshot(Lsn end) {
+        if (end.isAfter(snapshot)) {
+            snapshot = end;
+            sampleOften();
+        }
+    }
+
+    /** Returns to the short interval, even if the server was idle in the last samples. */
+    void sampleOften() {
+        if (context.isServing()) {
+            sampleEvery(pollInterval.reset());
+        }
+    }
+
+    void sample() {
+        if (context.canStart(Step.SAMPLE)) {
+            Lsn newest = snapshot;
+            WriterAddress address = server.address();
+            Optional<ServerUsage> previous = usage;
+            server.process()
+                    .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {
+                        ReadThroughFigures cache = node.files().writeStatus(spec, newest);
+                        node.files().advanceSnapshot(spec, address, newest);
+                        return new StepResult.Sampled(ServerUsage.ofTree(process.pid(), previous), cache);
+                    }));
+        }
+    }
+
+    void onSampled(StepResult.Sampled sampled) {
+        if (context.isEnding()) {
+            return;
+        }
+        usage = sampled.usage();
+        usage.ifPresent(now -> {
+            sampleEvery(pollInterval.afterSample(now.cpu()));
+            ReadThroughFigures cache = sampled.cache();
+            context.owner()
+                    .tell(new GenerationEvent.Load(
+                            spec.generation(), now.cpu(), now.memory(), cache.misses(), cache.evictedBlocks()));
+        });
+    }
+
+    /** Reads the server's statistics for the owner. */
+    void measure() {
+        if (context.canStart(Step.MEASURE)) {
+            WriterAddress address = server.address();
+            context.steps()
+                    .start(
+                            Step.MEASURE,
+                            () -> new StepResult.Measured(node.queries().measure(spec, address)));
+        }
+    }
+
+    /** Starts a step that fails if the server no longer answers. */
+    void probe() {
+        if (context.canStart(Step.PROBE)) {
+            WriterAddress address = server.address();
+            context.steps().run(Step.PROBE, () -> node.queries().probe(address));
+        }
+    }
+
+    void onLogAvailable() {
+        context.timers().startSingleTimer(Timer.FORWARD_LOG, LOG_DELAY);
+    }
+
+    void forwardLog() {
+        ServerLogs logs = node.logs();
+        for (List<LogLine> lines = logs.take(spec); !lines.isEmpty(); lines = logs.take(spec)) {
+            context.owner().tell(new GenerationEvent.Logged(spec.generation(), lines));
+        }
+    }
+
+    private void sampleEvery(Duration interval) {
+        if (!interval.equals(sampleInterval)) {
+            sampleInterval = interval;
+            context.timers().startTimerWithFixedDelay(Timer.SAMPLE, interval);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.statement.StatementFigures;
+import io.spg99.compute.statement.StatementWatch;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Polls a server for the tenant's running and executed statements, and cancels statements on request. */
+final class StatementMonitor {
+
+    /** A crash loses the statistics of the statements since the last poll. */
+    private static final Duration POLL_INTERVAL = Duration.ofMinutes(1);
+
+    /** The most statements in one message. Each has up to 1 kB of text. */
+    private static final int BATCH_SIZE = 50;
+
+    private final GenerationContext context;
+    private final GenerationSpec spec;
+    private final ComputeNode node;
+    private final GenerationServer server;
+    private final StatementWatch watch;
+
+    /** The ids of the statements that the next poll cancels. */
+    private final Set<String> toCancel = new HashSet<>();
+
+    /** Whether a client has used the server since the last poll began. */
+    private boolean used;
+
+    /** Whether a poll was requested since the last poll began. */
+    private boolean pollRequested;
+
+    StatementMonitor(GenerationContext context, GenerationServer server) {
+        this.context = context;
+        this.spec = context.spec();
+        this.node = context.node();
+        this.server = server;
+        this.watch = new StatementWatch(spec.databaseName());
+    }
+
+    void start() {
+        context.timers().startTimerWithFixedDelay(Timer.POLL_STATEMENTS, POLL_INTERVAL);
+    }
+
+    void stop() {
+        context.timers().cancel(Timer.POLL_STATEMENTS);
+    }
+
+    void markUsed() {
+        used = true;
+    }
+
+    /** Skips an unused server, because each poll costs it a session. */
+    void pollIfUsed() {
+        if (used) {
+            poll(List.of());
+        }
+    }
+
+    /**
+     * Runs one poll at a time. A request that arrives during a poll gets that poll's answer, and then the answer of
+     * another poll, which cancels the request's statements.
+     */
+    void poll(List<String> cancel) {
+        toCancel.addAll(cancel);
+        pollRequested = true;
+        if (context.canStart(Step.STATEMENTS)) {
+            pollRequested = false;
+            used = false;
+            List<String> ids = List.copyOf(toCancel);
+            toCancel.clear();
+            WriterAddress address = server.address();
+            context.steps()
+                    .start(
+                            Step.STATEMENTS,
+                            () -> new StepResult.StatementsPolled(node.queries().pollStatements(watch, address, ids)));
+        }
+    }
+
+    void onPolled(AgentQueries.Statements polled) {
+        report(polled.executed());
+        context.owner().tell(new GenerationEvent.Running(spec.generation(), polled.running(), polled.cancelled()));
+        if (pollRequested) {
+            poll(List.of());
+        }
+    }
+
+    void onPollFailed(String reason) {
+        if (!context.isEnding()) {
+            context.log().info("statements are not known now: reason={}", reason);
+        }
+    }
+
+    /** Returns blocking work for a step after which the server may be gone. The work polls once more. */
+    Runnable lastPoll() {
+        WriterAddress address = server.address();
+        return () -> context.self()
+                .tell(new InternalCommand.LastStatements(node.queries().pollStatementsBeforeStop(watch, address)));
+    }
+
+    void report(List<StatementFigures> executed) {
+        for (int from = 0; from < executed.size(); from += BATCH_SIZE) {
+            int to = Math.min(executed.size(), from + BATCH_SIZE);
+            context.owner().tell(new GenerationEvent.Executed(spec.generation(), executed.subList(from, to)));
+        }
+    }
+}

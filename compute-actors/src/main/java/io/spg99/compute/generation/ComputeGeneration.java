@@ -78,14 +78,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Each has a file of its own for its part of a segment at every Safekeeper, and the old ones go with the whole segment. */
     private static final int GENERATIONS_OF_SEGMENT = 500;
 
-    /** The first client is through by then, and nothing needs to be vacuumed sooner. */
-    private static final Duration CHORES_LATER = Duration.ofSeconds(1);
-
     /** After a handoff clients wait for the next writer, which needs the processors more than this one's end. */
     private static final Duration LEAVE_LATER = Duration.ofMillis(500);
-
-    /** While others wait for their start they are put off, so many times at most. */
-    private static final int CHORES_PUT_OFF = 60;
 
     /** After a handoff or a crash the machine has better things to do first than to remove what is left. */
     private static final Duration REMOVE_LATER = Duration.ofSeconds(3);
@@ -105,6 +99,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Admission admission;
     private final ServerMonitor monitor;
     private final StatementMonitor statements;
+    private final LoginSync logins;
+    private final DeferredTasks deferredTasks;
     private GenerationState state = WAITING;
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
     private Optional<CompletableFuture<StepResult>> files = Optional.empty();
@@ -129,21 +125,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** Since the last PrepareHandOver. */
     private Optional<FinalCommit> farewell = Optional.empty();
-
-    /** See {@link #doChores}. */
-    private boolean choresDue;
-
-    /** How often they were. */
-    private int putOff;
-
-    /** The owner has asked for figures meanwhile. */
-    private boolean measureLater;
-
-    /** True if logins have changed since the running look at them began. */
-    private boolean loginsChanged;
-
-    /** Told to the owner, which has not said yet that Gateways know them. */
-    private Optional<AgentQueries.Logins> toldLogins = Optional.empty();
 
     /** WAL that comes in for a candidate; present from FOLLOWING on. */
     private Optional<WalProvider.Following> following = Optional.empty();
@@ -215,6 +196,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.admission = new Admission(shared);
         this.monitor = new ServerMonitor(shared, server);
         this.statements = new StatementMonitor(shared, server);
+        this.logins = new LoginSync(shared, server);
+        this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
@@ -231,13 +214,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onItsTurn() {
+    private void onAdmitted() {
         if (state == WAITING) {
             timers.cancel(Timer.REPORT_QUEUED);
             phases.put("line", Duration.between(launchedAt, node.clock().instant()));
             prepare();
-        } else if (state == SERVING && choresDue) {
-            doChores();
+        } else {
+            deferredTasks.onAdmitted();
         }
     }
 
@@ -271,15 +254,15 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
-            case GenerationCommand.LoginsKnown known -> onLoginsKnown();
+            case GenerationCommand.LoginsKnown known -> logins.onAcknowledged();
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
             case GenerationCommand.HandOver handOver -> onHandOver();
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
-            case InternalCommand.Admitted admitted -> onItsTurn();
+            case InternalCommand.Admitted admitted -> onAdmitted();
             case InternalCommand.ServerReady ready -> onReady(ready);
             case InternalCommand.ServerExited exited -> onExited(exited);
-            case InternalCommand.LoginsChanged changed -> onLoginsChanged();
+            case InternalCommand.LoginsChanged changed -> logins.sync();
             case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
             case InternalCommand.LastStatements last -> statements.report(last.executed());
             case InternalCommand.DeadlinePassed passed -> onDeadline(passed.state());
@@ -298,7 +281,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case SAMPLE -> monitor.sample();
             case FORWARD_LOG -> monitor.forwardLog();
             case POLL_STATEMENTS -> statements.pollIfUsed();
-            case DEFERRED_TASKS -> onChoresDue();
+            case DEFERRED_TASKS -> deferredTasks.onDue(launchedAt);
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> remove();
         }
@@ -315,7 +298,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Sampled sampled -> monitor.onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onKept(read.logins());
+            case StepResult.LoginsRead read -> onLoginsRead(read.logins());
             case StepResult.FinalCommitPrepared prepared -> onFarewellReady(prepared);
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
@@ -430,81 +413,15 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 spec.generation(), ready.finalCommit().oldestTransaction()));
     }
 
-    /** Is asked for only when somebody has used the server. */
+    /** The owner asks for statistics only when a client has used the server. */
     private void onMeasure() {
         statements.markUsed();
-        // It takes a session: where many have just started, that is one of the chores.
-        measureLater = choresDue
-                && (node.startQueue().hasWaiters() || node.deferredTasks().hasWaiters());
-        if (!measureLater) {
-            monitor.measure();
-        }
+        deferredTasks.measureNowOrLater();
     }
 
-    /** Those who start come first. When they are through, all that have waited for that would be in their clients' way at once. */
-    private void onChoresDue() {
-        if (state != SERVING) {
-            return;
-        }
-        if (node.startQueue().hasWaiters() && putOff < CHORES_PUT_OFF) {
-            putOff++;
-            timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
-        } else if (admission.request(node.deferredTasks(), launchedAt)) {
-            doChores();
-        }
-    }
-
-    /** What a start leaves for later: autovacuum, without which the guard lets a held server begin, figures, and a look at logins. */
-    private void doChores() {
-        choresDue = false;
-        admission.limitHoldTime();
-        server.process().ifPresent(PostgresProcess::startAutovacuum);
-        if (measureLater) {
-            measureLater = false;
-            monitor.measure();
-        }
-        onLoginsChanged();
-    }
-
-    /** The look at logins takes longest of the chores; a change of logins may ask for one before their turn. */
-    private void upkeepEnded() {
-        if (!choresDue) {
-            admission.release();
-        }
-    }
-
-    /** One look at a time, and the next when everybody knows what the last one has found. */
-    private void onLoginsChanged() {
-        loginsChanged = true;
-        if (state == SERVING && !steps.isRunning(Step.READ_LOGINS) && toldLogins.isEmpty()) {
-            loginsChanged = false;
-            WriterAddress address = server.address();
-            steps.start(
-                    Step.READ_LOGINS,
-                    () -> new StepResult.LoginsRead(node.queries().repairAndReadLogins(spec, address)));
-        }
-    }
-
-    private void onKept(AgentQueries.Logins logins) {
-        upkeepEnded();
-        if (state == ENDING) {
-            return;
-        }
-        toldLogins = Optional.of(logins);
-        owner.tell(new GenerationEvent.Logins(spec.generation(), logins.all()));
-    }
-
-    private void onLoginsKnown() {
-        Optional<AgentQueries.Logins> known = toldLogins;
-        toldLogins = Optional.empty();
-        if (state == SERVING && known.isPresent()) {
-            steps.run(
-                    Step.RELEASE_SESSIONS,
-                    () -> OwnerLibrary.releaseSessions(known.get().waiting()));
-            if (loginsChanged) {
-                onLoginsChanged();
-            }
-        }
+    private void onLoginsRead(AgentQueries.Logins read) {
+        deferredTasks.onLoginStepEnded();
+        logins.onRead(read);
     }
 
     private void onHandOver() {
@@ -608,8 +525,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         monitor.start();
         statements.start();
         if (!spec.prepareOnly()) {
-            choresDue = true;
-            timers.startSingleTimer(Timer.DEFERRED_TASKS, CHORES_LATER);
+            deferredTasks.schedule();
         }
         become(SERVING, "managed configuration holds");
         ActorRef<GenerationCommand> self = getContext().getSelf();
@@ -804,10 +720,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onLoginStepFailed(String why) {
+    private void onLoginStepFailed(String reason) {
         if (state != ENDING) {
-            upkeepEnded();
-            getContext().getLog().info("logins may be known late: reason={}", why);
+            deferredTasks.onLoginStepEnded();
+            getContext().getLog().info("logins may be known late: reason={}", reason);
         }
     }
 

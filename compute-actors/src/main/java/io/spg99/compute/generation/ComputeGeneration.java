@@ -13,7 +13,6 @@ import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.image.Estate;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
-import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -32,7 +30,6 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One generation: starts PostgreSQL over a timeline, watches it, and removes every trace of it.
@@ -72,9 +69,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** How often one that waits for its turn says so: its owner gives up after a minute without a word. */
     private static final Duration IN_LINE_INTERVAL = Duration.ofSeconds(5);
 
-    /** How often a candidate says how far it is, and a writer what it uses. */
-    private static final Duration FOLLOWED_INTERVAL = Duration.ofMillis(100);
-
     /** Each has a file of its own for its part of a segment at every Safekeeper, and the old ones go with the whole segment. */
     private static final int GENERATIONS_OF_SEGMENT = 500;
 
@@ -101,6 +95,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final StatementMonitor statements;
     private final LoginSync logins;
     private final DeferredTasks deferredTasks;
+    private final Standby standby;
     private GenerationState state = WAITING;
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
     private Optional<CompletableFuture<StepResult>> files = Optional.empty();
@@ -125,15 +120,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     /** Since the last PrepareHandOver. */
     private Optional<FinalCommit> farewell = Optional.empty();
-
-    /** WAL that comes in for a candidate; present from FOLLOWING on. */
-    private Optional<WalProvider.Following> following = Optional.empty();
-
-    /** Written by the thread that reads PostgreSQL's log. */
-    private final AtomicReference<Lsn> replayed = new AtomicReference<>(Lsn.ZERO);
-
-    /** Likewise: where a candidate takes connections that may read. */
-    private final AtomicReference<@Nullable WriterAddress> readable = new AtomicReference<>();
 
     /** True if PostgreSQL ended by itself while it served. */
     private boolean crashed;
@@ -198,6 +184,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.statements = new StatementMonitor(shared, server);
         this.logins = new LoginSync(shared, server);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
+        this.standby = new Standby(shared);
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
@@ -362,15 +349,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void startFollowing() {
         timers.cancel(DEADLINE);
         become(FOLLOWING, "its first WAL is there");
-        Recovery from = recovery.orElseThrow();
-        following = Optional.of(node.standbyLauncher().follow(spec, from));
-        node.files().prewarmStandby(spec);
-        steps.start(Step.LAUNCH, () -> {
-            int free = node.freePort();
-            return new StepResult.Launched(
-                    node.standbyLauncher().launch(spec, from, free, replayed::set, readable::set), free);
-        });
-        timers.startTimerWithFixedDelay(Timer.REPORT_REPLAY, FOLLOWED_INTERVAL);
+        standby.start(recovery.orElseThrow());
     }
 
     private void onTakeOver(Recovery end) {
@@ -378,17 +357,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             fail("cannot take over: state=" + state);
             return;
         }
-        timers.cancel(Timer.REPORT_REPLAY);
+        standby.stopReporting();
         become(STARTING, "takes over at " + end.end());
         arm(node.settings().startDeadline());
         launchedAt = node.clock().instant();
-        Recovery followed = recovery.orElseThrow();
         recovery = Optional.of(end);
-        PostgresProcess running = server.process().get();
-        WalProvider.Following incoming = following.orElseThrow();
-        steps.run(
-                Step.TAKE_OVER,
-                () -> node.standbyLauncher().takeOver(spec, followed, end, incoming, replayed::get, running));
+        standby.takeOver(end, server.process().orElseThrow());
     }
 
     private void onPrepareHandOver() {
@@ -595,7 +569,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             over = true;
             monitor.stop();
             timers.cancel(DEADLINE);
-            timers.cancel(Timer.REPORT_REPLAY);
+            standby.stopReporting();
             statements.stop();
             if (handedOver) {
                 timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
@@ -618,7 +592,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void remove() {
         removing = true;
-        Optional<WalProvider.Following> incoming = following;
+        Optional<WalProvider.Following> incoming = standby.stream();
         Optional<FinalCommit> said = farewell;
         steps.start(Step.REMOVE, () -> {
             said.ifPresent(FinalCommit::close);
@@ -665,7 +639,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (!removing) {
             steps.interrupt();
             server.process().ifPresent(PostgresProcess::kill);
-            Optional<WalProvider.Following> incoming = following;
+            Optional<WalProvider.Following> incoming = standby.stream();
             Optional<FinalCommit> said = farewell;
             BlockingStep.start(node.blocking(), () -> {
                 said.ifPresent(FinalCommit::close);
@@ -678,16 +652,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void reportReplay() {
         if (state == FOLLOWING) {
-            Optional<String> failure = following.orElseThrow().failure();
-            if (failure.isPresent()) {
-                fail(failure.get());
-                return;
-            }
-            owner.tell(new GenerationEvent.Followed(
-                    spec.generation(),
-                    following.orElseThrow().received(),
-                    replayed.get(),
-                    Optional.ofNullable(readable.get())));
+            standby.failure().ifPresentOrElse(this::fail, standby::report);
         }
     }
 
@@ -772,7 +737,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onRemoved(boolean clean) {
         // Until PostgreSQL is let recover it changes nothing, whatever the control file says that was laid.
-        boolean recovered = attempts > 0 || following.isPresent();
+        boolean recovered = attempts > 0 || standby.stream().isPresent();
         ended(stopRequested && (clean || !recovered), reason);
     }
 

@@ -10,9 +10,9 @@ import static io.spg99.compute.generation.GenerationState.WAITING;
 
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.generation.Shutdown.Cause;
 import io.spg99.compute.image.Estate;
 import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -72,12 +71,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Each has a file of its own for its part of a segment at every Safekeeper, and the old ones go with the whole segment. */
     private static final int GENERATIONS_OF_SEGMENT = 500;
 
-    /** After a handoff clients wait for the next writer, which needs the processors more than this one's end. */
-    private static final Duration LEAVE_LATER = Duration.ofMillis(500);
-
-    /** After a handoff or a crash the machine has better things to do first than to remove what is left. */
-    private static final Duration REMOVE_LATER = Duration.ofSeconds(3);
-
     private static final String DEADLINE = "deadline";
 
     private final GenerationSpec spec;
@@ -96,6 +89,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final LoginSync logins;
     private final DeferredTasks deferredTasks;
     private final Standby standby;
+    private final Shutdown shutdown;
     private GenerationState state = WAITING;
     /** Completes when all files are there but the WAL; empty as long as there is no directory. */
     private Optional<CompletableFuture<StepResult>> files = Optional.empty();
@@ -108,33 +102,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private int port;
     private int attempts;
     private Instant launchedAt;
-
-    /** Why it ends; meaningful in ENDING. */
-    private String reason = "";
-
-    /** True if Stop was asked for, and nothing worse happened since. */
-    private boolean stopRequested;
-
-    /** True if a candidate goes on where this generation ends. */
-    private boolean handedOver;
-
-    /** Since the last PrepareHandOver. */
-    private Optional<FinalCommit> farewell = Optional.empty();
-
-    /** True if PostgreSQL ended by itself while it served. */
-    private boolean crashed;
-
-    /** True once the owner knows that it ended. */
-    private boolean saidEnded;
-
-    /** Nothing runs any more: what is left is removed now, or a while later. */
-    private boolean over;
-
-    /** True once the step REMOVE was started. */
-    private boolean removing;
-
-    /** True once the step REMOVE has ended. */
-    private boolean finished;
 
     /** Starts when its turn has come; a candidate, which nobody waits for, at once. */
     public static Behavior<GenerationCommand> create(
@@ -185,6 +152,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.logins = new LoginSync(shared, server);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
         this.standby = new Standby(shared);
+        this.shutdown = new Shutdown(shared, server, standby, statements);
         this.launchedAt = node.clock().instant();
         // The Gateway's clock may be ahead.
         Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
@@ -242,7 +210,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsKnown known -> logins.onAcknowledged();
-            case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
+            case GenerationCommand.PrepareHandOver prepare -> shutdown.prepareHandOver();
             case GenerationCommand.HandOver handOver -> onHandOver();
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
@@ -257,7 +225,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case Timer timer -> onTimer(timer);
         }
         cleanUpIfIdle();
-        return finished ? Behaviors.stopped() : this;
+        return shutdown.isFinished() ? Behaviors.stopped() : this;
     }
 
     private void onTimer(Timer timer) {
@@ -270,7 +238,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(launchedAt);
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
-            case REMOVE -> remove();
+            case REMOVE -> shutdown.remove();
         }
     }
 
@@ -286,7 +254,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
             case StepResult.LoginsRead read -> onLoginsRead(read.logins());
-            case StepResult.FinalCommitPrepared prepared -> onFarewellReady(prepared);
+            case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
     }
@@ -298,9 +266,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case TAKE_OVER -> phases.put("take_over", took);
             case CONFIGURE -> onConfigured(took);
             case PROBE, RELEASE_SESSIONS -> {}
-            case SETTLE -> onSettled();
-            case LAST_WAL -> onLastWal();
-            case SWEEP -> onSwept();
+            case SETTLE -> shutdown.stopServerCleanly();
+            case LAST_WAL -> shutdown.onLastWalCommitted();
+            case SWEEP -> shutdown.onSwept();
             case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, REMOVE ->
                 throw new IllegalStateException("step has an answer of its own: step=" + step);
         }
@@ -313,11 +281,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
-            case PREPARE_HANDOVER -> onPrepareHandOverFailed(reason);
-            case SETTLE -> onSettleFailed(reason);
-            case LAST_WAL -> onLastWalFailed(reason);
-            case SWEEP -> onSweepFailed(reason);
-            case REMOVE -> onRemoveFailed(reason);
+            case PREPARE_HANDOVER -> shutdown.onPrepareHandOverFailed(reason);
+            case SETTLE -> shutdown.onSettleFailed(reason);
+            case LAST_WAL -> shutdown.onLastWalFailed(reason);
+            case SWEEP -> shutdown.onSweepFailed(reason);
+            case REMOVE -> shutdown.onRemoveFailed(reason);
         }
     }
 
@@ -365,28 +333,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         standby.takeOver(end, server.process().orElseThrow());
     }
 
-    private void onPrepareHandOver() {
-        if (state == SERVING && !steps.isRunning(Step.PREPARE_HANDOVER)) {
-            WriterAddress address = server.address();
-            Optional<FinalCommit> before = farewell;
-            Runnable lastPoll = statements.lastPoll();
-            steps.start(Step.PREPARE_HANDOVER, () -> {
-                before.ifPresent(FinalCommit::close);
-                lastPoll.run(); // when it hands over, clients wait
-                return new StepResult.FinalCommitPrepared(node.queries().prepareFinalCommit(spec, address));
-            });
-        }
-    }
-
-    private void onFarewellReady(StepResult.FinalCommitPrepared ready) {
-        farewell = Optional.of(ready.finalCommit());
-        if (state == ENDING) {
-            return;
-        }
-        owner.tell(new GenerationEvent.HandOverPrepared(
-                spec.generation(), ready.finalCommit().oldestTransaction()));
-    }
-
     /** The owner asks for statistics only when a client has used the server. */
     private void onMeasure() {
         statements.markUsed();
@@ -399,43 +345,24 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void onHandOver() {
-        handedOver = true;
-        if (state == SERVING && farewell.isPresent()) {
-            FinalCommit last = farewell.get();
-            stopRequested = true;
-            end("handed over");
-            steps.run(Step.LAST_WAL, last::commit);
-            return;
+        shutdown.expectSuccessor();
+        if (state == SERVING && shutdown.isHandOverPrepared()) {
+            end(new Cause.Requested("handed over"));
+            shutdown.commitLastWal();
+        } else {
+            onStop();
         }
-        onStop();
-    }
-
-    /** Everything is in the quorum: from here on an orderly end would only take time. */
-    private void onLastWal() {
-        owner.tell(new GenerationEvent.HandedOver(spec.generation()));
-        timers.startSingleTimer(Timer.STOP_AFTER_HANDOVER, LEAVE_LATER);
     }
 
     private void onStop() {
-        if (state != ENDING) {
-            Optional<WriterAddress> serving = state == SERVING ? Optional.of(server.address()) : Optional.empty();
-            stopRequested = true;
-            end("stopped on request");
-            serving.ifPresentOrElse(
-                    address -> {
-                        Runnable lastPoll = statements.lastPoll();
-                        steps.run(Step.SETTLE, () -> {
-                            lastPoll.run();
-                            node.queries().settle(spec, address);
-                        });
-                    },
-                    server::stopFast);
+        if (state == ENDING) {
+            return;
         }
-    }
-
-    /** Whether or not it worked: without it sequences go on some values later, as after a crash. */
-    private void onSettled() {
-        if (stopRequested) {
+        boolean wasServing = state == SERVING;
+        end(new Cause.Requested("stopped on request"));
+        if (wasServing) {
+            shutdown.settle();
+        } else {
             server.stopFast();
         }
     }
@@ -523,9 +450,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
         PostgresProcess running = server.exited();
         if (state == ENDING) {
-            if (handedOver) {
-                owner.tell(new GenerationEvent.HandedOver(spec.generation()));
-            }
+            shutdown.onServerExited();
             return;
         }
         boolean starting = state == PREPARING || state == STARTING;
@@ -536,69 +461,35 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             }
             return;
         }
-        crashed = state == SERVING;
-        end("PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log="
-                + running.lastError());
+        String reason = "PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log="
+                + running.lastError();
+        end(state == SERVING ? new Cause.Crashed(reason) : new Cause.Failed(reason));
     }
 
-    private void sayEnded(boolean orderly, String why) {
-        saidEnded = true;
-        getContext().getLog().info("generation ended: orderly={} reason={}", orderly, why);
-        owner.tell(new GenerationEvent.Ended(spec.generation(), orderly, why));
-    }
-
-    /** Ends without regard for what runs. */
-    private void fail(String why) {
-        if (state != ENDING || stopRequested) {
-            stopRequested = false;
-            end(why);
+    /** Ends the generation at once. A failure overrides a requested stop, but not an earlier failure or crash. */
+    private void fail(String reason) {
+        if (state != ENDING || shutdown.isRequested()) {
+            end(new Cause.Failed(reason));
         }
         server.stopImmediately();
     }
 
-    private void end(String why) {
-        reason = why;
-        become(ENDING, why);
+    private void end(Cause cause) {
+        shutdown.begin(cause);
+        become(ENDING, cause.reason());
         steps.interrupt();
         arm(INTERRUPT_DEADLINE);
     }
 
-    /** Removes everything once nothing runs any more. */
+    /** Runs after every message, and begins the cleanup once the last step and the server have ended. */
     private void cleanUpIfIdle() {
-        if (state == ENDING && steps.isIdle() && server.process().isEmpty() && !over) {
-            over = true;
+        if (shutdown.canCleanUp()) {
             monitor.stop();
             timers.cancel(DEADLINE);
             standby.stopReporting();
             statements.stop();
-            if (handedOver) {
-                timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
-            } else if (crashed) {
-                node.files()
-                        .publishHotBlocks(
-                                spec); // the next generation looks for what was hot before this one is removed
-                steps.run(Step.SWEEP, () -> node.cleanup().endProcesses(spec));
-            } else {
-                remove();
-            }
+            shutdown.cleanUp();
         }
-    }
-
-    /** Nobody reads from it any more; what is left of it is in nobody's way. */
-    private void onSwept() {
-        sayEnded(false, reason);
-        timers.startSingleTimer(Timer.REMOVE, REMOVE_LATER);
-    }
-
-    private void remove() {
-        removing = true;
-        Optional<WalProvider.Following> incoming = standby.stream();
-        Optional<FinalCommit> said = farewell;
-        steps.start(Step.REMOVE, () -> {
-            said.ifPresent(FinalCommit::close);
-            incoming.ifPresent(WalProvider.Following::stop);
-            return new StepResult.Removed(node.cleanup().remove(spec, !handedOver));
-        });
     }
 
     /** Lets the held server recover, or else starts one. */
@@ -633,20 +524,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    /** The owner or the whole system stopped: no time for an orderly end. */
     private Behavior<GenerationCommand> onPostStop() {
         admission.release();
-        if (!removing) {
-            steps.interrupt();
-            server.process().ifPresent(PostgresProcess::kill);
-            Optional<WalProvider.Following> incoming = standby.stream();
-            Optional<FinalCommit> said = farewell;
-            BlockingStep.start(node.blocking(), () -> {
-                said.ifPresent(FinalCommit::close);
-                incoming.ifPresent(WalProvider.Following::stop);
-                return node.cleanup().remove(spec, false);
-            });
-        }
+        shutdown.onActorStopped();
         return this;
     }
 
@@ -692,59 +572,21 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onPrepareHandOverFailed(String why) {
-        getContext().getLog().info("no preparation for a handoff: reason={}", why);
-        owner.tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty()));
-    }
-
-    private void onSettleFailed(String why) {
-        getContext().getLog().info("sequences were not settled: reason={}", why);
-        onSettled();
-    }
-
-    private void onLastWalFailed(String why) {
-        getContext().getLog().info("stops in order, its last WAL may be missing: reason={}", why);
-        onSettled();
-    }
-
-    private void onSweepFailed(String why) {
-        getContext().getLog().info("processes may be left, removing all at once: reason={}", why);
-        remove();
-    }
-
-    private void onRemoveFailed(String why) {
-        getContext().getLog().error("generation could not be removed: reason={}", why);
-        ended(false, reason + "; what is left could not be removed: " + why);
-    }
-
     private void onDeadline(GenerationState setIn) {
         if (setIn != state) {
-            return; // of an earlier state
+            return; // The deadline belongs to an earlier state.
         }
         if (state == ENDING) {
-            Set<Step> abandoned = steps.abandon();
-            getContext()
-                    .getLog()
-                    .warn("steps do not end after an interrupt, going on without them: steps={}", abandoned);
-            if (abandoned.contains(Step.SETTLE) || abandoned.contains(Step.LAST_WAL)) {
-                onSettled();
-            }
+            shutdown.abandonSteps();
             return;
         }
         String hint = state == CONFIGURING ? " hint=the first configuration waits for two Safekeepers to follow" : "";
         fail("deadline passed: state=" + state + hint + server.lastErrorSuffix());
     }
 
-    private void onRemoved(boolean clean) {
-        // Until PostgreSQL is let recover it changes nothing, whatever the control file says that was laid.
+    private void onRemoved(boolean shutDownCleanly) {
+        // A server that was never told to recover has changed nothing, whatever its control file says.
         boolean recovered = attempts > 0 || standby.stream().isPresent();
-        ended(stopRequested && (clean || !recovered), reason);
-    }
-
-    private void ended(boolean orderly, String why) {
-        finished = true;
-        if (!saidEnded) {
-            sayEnded(orderly, why);
-        }
+        shutdown.onRemoved(shutDownCleanly || !recovered);
     }
 }

@@ -11,16 +11,12 @@ import static io.spg99.compute.generation.GenerationState.WAITING;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.Shutdown.Cause;
-import io.spg99.compute.image.Estate;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -31,46 +27,43 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * One generation: starts PostgreSQL over a timeline, watches it, and removes every trace of it.
- * Owned by the Database actor, which spawns it and is told {@link GenerationEvent}s; the last one is always Ended, and the
- * actor stops by itself then. It never fails: what goes wrong is the reason in Ended.
+ * The actor of one generation: it starts PostgreSQL over a timeline, monitors it, and removes every trace of it.
+ *
+ * <p>The Database actor spawns and owns it, and receives its {@link GenerationEvent}s. The last event is always Ended,
+ * and the actor then stops by itself. The actor never fails: it reports an error as the reason in Ended.
  *
  * <pre>
- * state        it happens                          next         it does
- * WAITING      its turn has come                   PREPARING    make a directory
- * PREPARING    directory begun                     PREPARING    lay its files
- * PREPARING    directory begun, Recover known      PREPARING    fetch WAL meanwhile
- * PREPARING    files and WAL are there             STARTING     let the held server recover, or start PostgreSQL
- * STARTING     port was taken meanwhile            STARTING     start PostgreSQL on another port
- * STARTING     ready, TLI == g, ended at R         CONFIGURING  owner: Accepting; managed configuration
- * CONFIGURING  configuration holds                 SERVING      owner: Configured
- * PREPARING    WAL is there, a candidate         FOLLOWING    start PostgreSQL as a standby, let WAL come in
- * FOLLOWING    TakeOver                          STARTING     the rest of the WAL, then promote
+ * state        event                               next         action
+ * WAITING      admitted by the start queue         PREPARING    create the directory
+ * PREPARING    directory created                   PREPARING    write the data files
+ * PREPARING    directory created, Recover known    PREPARING    fetch the WAL in parallel
+ * PREPARING    files and WAL written               STARTING     let the held server recover, or start PostgreSQL
+ * PREPARING    the same, for a candidate           FOLLOWING    start PostgreSQL as a standby, stream WAL
+ * FOLLOWING    TakeOver                            STARTING     fetch the rest of the WAL, then promote
+ * STARTING     port taken by another process       STARTING     start PostgreSQL on another port
+ * STARTING     ready, TLI and end of WAL verified  CONFIGURING  send Accepting; apply the managed configuration
+ * CONFIGURING  configuration applied               SERVING      send Configured
  * any          Stop                                ENDING       fast shutdown
- * SERVING      HandOver                            ENDING       the last WAL to the quorum, immediate shutdown
+ * SERVING      HandOver                            ENDING       last WAL to the quorum, then immediate shutdown
  * any          Kill, step failed, deadline passed  ENDING       immediate shutdown
- * any          PostgreSQL ended by itself          ENDING       -
+ * any          PostgreSQL exited by itself         ENDING       -
  * ENDING       steps and PostgreSQL have ended     ENDING       remove processes and files
- * ENDING       removed                             (stopped)    owner: Ended
- *
- * One that crashed while it served says Ended as soon as none of its processes is left: somebody waits for the next generation.
- * Its files are removed a while later.
+ * ENDING       removed                             (stopped)    send Ended (after a crash it was sent earlier)
  * </pre>
+ *
+ * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
+ * own state: {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
+ * {@link StatementMonitor}, {@link LoginSync} and {@link DeferredTasks} while it serves; {@link Shutdown} at its end.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
-    /** Ports tried before a start is given up: each one was free a moment before. */
-    private static final int PORT_ATTEMPTS = 5;
+    /** How often a queued generation reports that it waits. Its owner gives up after a minute without a message. */
+    private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(5);
 
-    /** How long an interrupted step may take to end before its files are removed under it. */
+    /** How long an interrupted step may take to end before its files are removed regardless. */
     private static final Duration INTERRUPT_DEADLINE = Duration.ofSeconds(5);
 
-    /** How often one that waits for its turn says so: its owner gives up after a minute without a word. */
-    private static final Duration IN_LINE_INTERVAL = Duration.ofSeconds(5);
-
-    /** Each has a file of its own for its part of a segment at every Safekeeper, and the old ones go with the whole segment. */
-    private static final int GENERATIONS_OF_SEGMENT = 500;
-
+    /** The key of the timer for {@link InternalCommand.DeadlinePassed}. A new deadline replaces the previous one. */
     private static final String DEADLINE = "deadline";
 
     private final GenerationSpec spec;
@@ -79,9 +72,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final TimerScheduler<GenerationCommand> timers;
 
     private final Steps steps;
-
-    private final Map<String, Duration> phases = new LinkedHashMap<>();
-
     private final GenerationServer server;
     private final Admission admission;
     private final ServerMonitor monitor;
@@ -90,33 +80,24 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final DeferredTasks deferredTasks;
     private final Standby standby;
     private final Shutdown shutdown;
+    private final Startup startup;
+
     private GenerationState state = WAITING;
-    /** Completes when all files are there but the WAL; empty as long as there is no directory. */
-    private Optional<CompletableFuture<StepResult>> files = Optional.empty();
 
-    private Optional<Recovery> recovery = Optional.empty();
-
-    /** What the last writer left; looked for once it is known where this generation begins. */
-    private Optional<Prefetch<Estate>> estate = Optional.empty();
-
-    private int port;
-    private int attempts;
-    private Instant launchedAt;
-
-    /** Starts when its turn has come; a candidate, which nobody waits for, at once. */
+    /** The generation waits in the node's start queue. A candidate, for which no client waits, starts at once. */
     public static Behavior<GenerationCommand> create(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner) {
         return create(spec, node, owner, !spec.prepareOnly());
     }
 
-    /** Starts at once: those that wait for their turn may need it. */
+    /** The generation bypasses the start queue, because the generations in the queue may depend on it. */
     public static Behavior<GenerationCommand> createUrgent(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner) {
         return create(spec, node, owner, false);
     }
 
     private static Behavior<GenerationCommand> create(
-            GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, boolean inLine) {
+            GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, boolean queued) {
         Map<String, String> mdc = Map.of(
                 "database", spec.databaseId(),
                 "timeline", spec.base().timeline().value(),
@@ -125,7 +106,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 GenerationCommand.class,
                 mdc,
                 Behaviors.setup(context -> Behaviors.withTimers(
-                        timers -> new ComputeGeneration(context, timers, spec, node, owner, inLine))));
+                        timers -> new ComputeGeneration(context, timers, spec, node, owner, queued))));
     }
 
     private ComputeGeneration(
@@ -134,7 +115,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             GenerationSpec spec,
             ComputeNode node,
             ActorRef<GenerationEvent> owner,
-            boolean inLine) {
+            boolean queued) {
         super(context);
         context.setLoggerName(ComputeGeneration.class);
         this.timers = timers;
@@ -144,7 +125,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.steps = new Steps(context, node.blocking(), node.clock());
         GenerationContext shared = new GenerationContext(
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
-
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
         this.monitor = new ServerMonitor(shared, server);
@@ -153,42 +133,16 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
         this.standby = new Standby(shared);
         this.shutdown = new Shutdown(shared, server, standby, statements);
-        this.launchedAt = node.clock().instant();
-        // The Gateway's clock may be ahead.
-        Instant since = spec.wantedSince().filter(launchedAt::isAfter).orElse(launchedAt);
-        if (!inLine || admission.request(node.startQueue(), since)) {
+        this.startup = new Startup(shared, server);
+
+        // The Gateway's clock may be ahead of this node's.
+        Instant now = startup.launchedAt();
+        Instant since = spec.wantedSince().filter(now::isAfter).orElse(now);
+        if (!queued || admission.request(node.startQueue(), since)) {
             prepare();
         } else {
-            timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, IN_LINE_INTERVAL);
+            timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, QUEUED_INTERVAL);
         }
-    }
-
-    private void onInLine() {
-        if (state == WAITING) {
-            owner.tell(new GenerationEvent.InLine(spec.generation()));
-        }
-    }
-
-    private void onAdmitted() {
-        if (state == WAITING) {
-            timers.cancel(Timer.REPORT_QUEUED);
-            phases.put("line", Duration.between(launchedAt, node.clock().instant()));
-            prepare();
-        } else {
-            deferredTasks.onAdmitted();
-        }
-    }
-
-    private void prepare() {
-        become(PREPARING, "its turn has come");
-        admission.limitHoldTime();
-        Instant began = node.clock().instant();
-        steps.start(
-                Step.IMAGE,
-                () -> new StepResult.Provisioned(
-                        node.provisioner().provision(spec, node::freePort),
-                        Duration.between(began, node.clock().instant())));
-        recovery.ifPresent(this::recover);
     }
 
     @Override
@@ -201,7 +155,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private Behavior<GenerationCommand> onCommand(GenerationCommand command) {
         switch (command) {
-            case GenerationCommand.Recover recover -> onRecover(recover);
+            case GenerationCommand.Recover recover -> onRecover(recover.recovery());
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
             case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published.end());
@@ -215,8 +169,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
             case InternalCommand.Admitted admitted -> onAdmitted();
-            case InternalCommand.ServerReady ready -> onReady(ready);
-            case InternalCommand.ServerExited exited -> onExited(exited);
+            case InternalCommand.ServerReady ready -> onServerReady(ready.pid());
+            case InternalCommand.ServerExited exited -> onServerExited(exited);
             case InternalCommand.LoginsChanged changed -> logins.sync();
             case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
             case InternalCommand.LastStatements last -> statements.report(last.executed());
@@ -230,13 +184,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onTimer(Timer timer) {
         switch (timer) {
-            case REPORT_QUEUED -> onInLine();
+            case REPORT_QUEUED -> reportQueued();
             case RELEASE_TICKET -> admission.release();
             case REPORT_REPLAY -> reportReplay();
             case SAMPLE -> monitor.sample();
             case FORWARD_LOG -> monitor.forwardLog();
             case POLL_STATEMENTS -> statements.pollIfUsed();
-            case DEFERRED_TASKS -> deferredTasks.onDue(launchedAt);
+            case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> shutdown.remove();
         }
@@ -247,9 +201,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         switch (result) {
             case StepResult.Done done -> onStepDone(step, done.took());
             case StepResult.Failed failed -> onStepFailed(step, failed.reason());
-            case StepResult.Provisioned provisioned -> onPrepared(provisioned);
-            case StepResult.Launched launched -> onLaunched(launched);
-            case StepResult.Verified verified -> onVerified(verified);
+            case StepResult.Provisioned provisioned -> onProvisioned(provisioned);
+            case StepResult.Launched launched -> startup.onLaunched(launched);
+            case StepResult.Verified verified -> onVerified(verified.writer());
             case StepResult.Sampled sampled -> monitor.onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
@@ -261,9 +215,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onStepDone(Step step, Duration took) {
         switch (step) {
-            case FILES -> phases.put("files", took);
+            case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
-            case TAKE_OVER -> phases.put("take_over", took);
+            case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
             case PROBE, RELEASE_SESSIONS -> {}
             case SETTLE -> shutdown.stopServerCleanly();
@@ -289,35 +243,77 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onRecover(GenerationCommand.Recover recover) {
-        if (recovery.isEmpty() && (state == WAITING || state == PREPARING)) {
-            recovery = Optional.of(recover.recovery());
+    // Starting
+
+    private void reportQueued() {
+        if (state == WAITING) {
+            owner.tell(new GenerationEvent.InLine(spec.generation()));
+        }
+    }
+
+    private void onAdmitted() {
+        if (state == WAITING) {
+            timers.cancel(Timer.REPORT_QUEUED);
+            startup.endPhase("line");
+            prepare();
+        } else {
+            deferredTasks.onAdmitted();
+        }
+    }
+
+    private void prepare() {
+        become(PREPARING, "its turn has come");
+        admission.limitHoldTime();
+        startup.provision();
+        if (startup.hasRecovery()) {
+            recover();
+        }
+    }
+
+    private void onRecover(Recovery recovery) {
+        if (!startup.hasRecovery() && (state == WAITING || state == PREPARING)) {
+            startup.recoverTo(recovery);
             if (state == PREPARING) {
-                recover(recover.recovery());
+                recover();
             }
         }
     }
 
-    private void recover(Recovery from) {
-        estate = Optional.of(node.files().prefetchShutdownState(spec, from));
-        arm(node.settings().prepareDeadline());
-        fetchWhenPossible();
+    private void recover() {
+        startup.prefetchShutdownState();
+        setDeadline(node.settings().prepareDeadline());
+        startup.fetchWalIfPossible();
     }
 
-    private void fetchWhenPossible() {
-        if (files.isPresent() && recovery.isPresent()) {
-            Recovery from = recovery.get();
-            CompletableFuture<StepResult> laid = files.get();
-            Prefetch<Estate> left = estate.orElseThrow();
-            steps.run(Step.WAL, () -> node.files().fetchWal(spec, from, left, laid));
+    private void onProvisioned(StepResult.Provisioned provisioned) {
+        provisioned.directory().held().ifPresent(server::watch);
+        monitor.onSnapshot(provisioned.directory().files().end());
+        if (state != ENDING) {
+            startup.onProvisioned(provisioned);
         }
     }
 
-    /** A candidate has its first WAL: from now on it has no deadline. */
-    private void startFollowing() {
-        timers.cancel(DEADLINE);
-        become(FOLLOWING, "its first WAL is there");
-        standby.start(recovery.orElseThrow());
+    private void onWalFetched(Duration took) {
+        if (state == ENDING) {
+            return;
+        }
+        startup.recordPhase("wal", took);
+        if (spec.prepareOnly()) {
+            // A candidate may follow for any length of time.
+            timers.cancel(DEADLINE);
+            become(FOLLOWING, "its first WAL is there");
+            standby.start(startup.recovery());
+        } else {
+            become(STARTING, "its WAL is there");
+            setDeadline(node.settings().startDeadline());
+            startup.launch();
+        }
+    }
+
+    private void reportReplay() {
+        if (state == FOLLOWING) {
+            standby.failure().ifPresentOrElse(this::fail, standby::report);
+        }
     }
 
     private void onTakeOver(Recovery end) {
@@ -327,10 +323,58 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
         standby.stopReporting();
         become(STARTING, "takes over at " + end.end());
-        arm(node.settings().startDeadline());
-        launchedAt = node.clock().instant();
-        recovery = Optional.of(end);
+        setDeadline(node.settings().startDeadline());
+        startup.beginTakeOver(end);
         standby.takeOver(end, server.process().orElseThrow());
+    }
+
+    private void onServerReady(long pid) {
+        if (state == STARTING && server.isCurrent(pid)) {
+            startup.verify();
+        }
+    }
+
+    private void onVerified(WriterAddress writer) {
+        if (state == ENDING) {
+            return;
+        }
+        startup.endPhase("postgres");
+        become(CONFIGURING, "recovery ended at " + startup.recovery().end());
+        setDeadline(node.settings().configureDeadline());
+        server.acceptsAt(writer);
+        owner.tell(new GenerationEvent.Accepting(spec.generation(), writer));
+        if (startup.needsConfiguration()) {
+            startup.configure();
+        } else {
+            serve();
+        }
+    }
+
+    private void onConfigured(Duration took) {
+        if (state != ENDING) {
+            startup.recordPhase("configure", took);
+            serve();
+        }
+    }
+
+    // Serving
+
+    private void serve() {
+        timers.cancel(DEADLINE);
+        monitor.start();
+        statements.start();
+        if (!spec.prepareOnly()) {
+            deferredTasks.schedule();
+        }
+        become(SERVING, "managed configuration holds");
+        ActorRef<GenerationCommand> self = getContext().getSelf();
+        ServerLogs.Listener listener = new ServerLogs.Listener(
+                () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
+                () -> self.tell(InternalCommand.LogAvailable.INSTANCE));
+        node.logs().listen(spec, listener);
+        node.files().markServing(spec);
+        monitor.forwardLog();
+        owner.tell(new GenerationEvent.Configured(spec.generation(), ManagedConfiguration.VERSION, startup.phases()));
     }
 
     /** The owner asks for statistics only when a client has used the server. */
@@ -344,15 +388,14 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         logins.onRead(read);
     }
 
-    private void onHandOver() {
-        shutdown.expectSuccessor();
-        if (state == SERVING && shutdown.isHandOverPrepared()) {
-            end(new Cause.Requested("handed over"));
-            shutdown.commitLastWal();
-        } else {
-            onStop();
+    private void onLoginStepFailed(String reason) {
+        if (state != ENDING) {
+            deferredTasks.onLoginStepEnded();
+            getContext().getLog().info("logins may be known late: reason={}", reason);
         }
     }
+
+    // Ending
 
     private void onStop() {
         if (state == ENDING) {
@@ -367,208 +410,29 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
-    private void onPrepared(StepResult.Provisioned done) {
-        done.directory().held().ifPresent(server::watch);
-        monitor.onSnapshot(done.directory().files().end());
-        if (state == ENDING) {
-            return;
-        }
-        phases.put("image", done.took());
-        port = done.directory().port();
-        files = Optional.of(steps.run(
-                Step.FILES,
-                () -> node.files().writeDataFiles(spec, done.directory().files())));
-        fetchWhenPossible();
-    }
-
-    private void onLaunched(StepResult.Launched launched) {
-        port = launched.port();
-        PostgresProcess running = launched.process();
-        if (!server.isCurrent(running.pid())) {
-            server.watch(running);
-        }
-        awaitReady(running);
-    }
-
-    private void onReady(InternalCommand.ServerReady ready) {
-        if (state == STARTING && server.isCurrent(ready.pid())) {
-            steps.start(Step.VERIFY, () -> {
-                node.files().verifyHistory(spec, recovery.orElseThrow());
-                return new StepResult.Verified(node.launcher().address(spec, port));
-            });
-        }
-    }
-
-    private void onVerified(StepResult.Verified verified) {
-        if (state == ENDING) {
-            return;
-        }
-        phases.put("postgres", Duration.between(launchedAt, node.clock().instant()));
-        become(CONFIGURING, "recovery ended at " + recovery.orElseThrow().end());
-        arm(node.settings().configureDeadline());
-        server.acceptsAt(verified.writer());
-        owner.tell(new GenerationEvent.Accepting(spec.generation(), verified.writer()));
-        boolean beginsSegment = spec.generation() % GENERATIONS_OF_SEGMENT == 0;
-        if (spec.configured() == ManagedConfiguration.VERSION && !beginsSegment) {
-            serve();
+    private void onHandOver() {
+        shutdown.expectSuccessor();
+        if (state == SERVING && shutdown.isHandOverPrepared()) {
+            end(new Cause.Requested("handed over"));
+            shutdown.commitLastWal();
         } else {
-            steps.run(Step.CONFIGURE, () -> {
-                node.queries().configure(spec, verified.writer());
-                if (beginsSegment) {
-                    node.queries().switchWalSegment(verified.writer());
-                }
-            });
+            onStop();
         }
     }
 
-    private void serve() {
-        timers.cancel(DEADLINE);
-        monitor.start();
-        statements.start();
-        if (!spec.prepareOnly()) {
-            deferredTasks.schedule();
-        }
-        become(SERVING, "managed configuration holds");
-        ActorRef<GenerationCommand> self = getContext().getSelf();
-        node.logs()
-                .listen(
-                        spec,
-                        new ServerLogs.Listener(
-                                () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
-                                () -> self.tell(InternalCommand.LogAvailable.INSTANCE)));
-        node.files().markServing(spec);
-        monitor.forwardLog();
-        owner.tell(new GenerationEvent.Configured(
-                spec.generation(),
-                ManagedConfiguration.VERSION,
-                Collections.unmodifiableMap(new LinkedHashMap<>(phases))));
-    }
-
-    private void onExited(InternalCommand.ServerExited exited) {
-        if (!server.isCurrent(exited.pid())) {
+    private void onServerExited(InternalCommand.ServerExited exit) {
+        if (!server.isCurrent(exit.pid())) {
             return;
         }
-        PostgresProcess running = server.exited();
+        PostgresProcess process = server.exited();
         if (state == ENDING) {
             shutdown.onServerExited();
-            return;
-        }
-        boolean starting = state == PREPARING || state == STARTING;
-        if (starting && running.portWasTaken() && attempts < PORT_ATTEMPTS) {
-            getContext().getLog().info("port was taken meanwhile, trying another: port={}", port);
-            if (state == STARTING) {
-                launch();
-            }
-            return;
-        }
-        String reason = "PostgreSQL ended by itself: state=" + state + " status=" + exited.status() + " log="
-                + running.lastError();
-        end(state == SERVING ? new Cause.Crashed(reason) : new Cause.Failed(reason));
-    }
-
-    /** Ends the generation at once. A failure overrides a requested stop, but not an earlier failure or crash. */
-    private void fail(String reason) {
-        if (state != ENDING || shutdown.isRequested()) {
-            end(new Cause.Failed(reason));
-        }
-        server.stopImmediately();
-    }
-
-    private void end(Cause cause) {
-        shutdown.begin(cause);
-        become(ENDING, cause.reason());
-        steps.interrupt();
-        arm(INTERRUPT_DEADLINE);
-    }
-
-    /** Runs after every message, and begins the cleanup once the last step and the server have ended. */
-    private void cleanUpIfIdle() {
-        if (shutdown.canCleanUp()) {
-            monitor.stop();
-            timers.cancel(DEADLINE);
-            standby.stopReporting();
-            statements.stop();
-            shutdown.cleanUp();
-        }
-    }
-
-    /** Lets the held server recover, or else starts one. */
-    private void launch() {
-        attempts++;
-        Recovery from = recovery.orElseThrow();
-        if (server.process().isPresent()) {
-            node.launcher().recover(server.process().get(), from);
-            awaitReady(server.process().get());
-            return;
-        }
-        steps.start(Step.LAUNCH, () -> {
-            int free = node.freePort();
-            return new StepResult.Launched(node.launcher().launch(spec, from, free), free);
-        });
-    }
-
-    private void awaitReady(PostgresProcess running) {
-        ActorRef<GenerationCommand> self = getContext().getSelf();
-        running.ready().thenRun(() -> self.tell(new InternalCommand.ServerReady(running.pid())));
-    }
-
-    private void arm(Duration deadline) {
-        timers.startSingleTimer(DEADLINE, new InternalCommand.DeadlinePassed(state), deadline);
-    }
-
-    private void become(GenerationState next, String why) {
-        getContext().getLog().info("{} -> {}: {}", state, next, why);
-        state = next;
-        if (state == CONFIGURING || state == ENDING) {
-            admission.release();
-        }
-    }
-
-    private Behavior<GenerationCommand> onPostStop() {
-        admission.release();
-        shutdown.onActorStopped();
-        return this;
-    }
-
-    private void reportReplay() {
-        if (state == FOLLOWING) {
-            standby.failure().ifPresentOrElse(this::fail, standby::report);
-        }
-    }
-
-    private void onWalFetched(Duration took) {
-        if (state == ENDING) {
-            return;
-        }
-        phases.put("wal", took);
-        if (spec.prepareOnly()) {
-            startFollowing();
-            return;
-        }
-        become(STARTING, "its WAL is there");
-        arm(node.settings().startDeadline());
-        launchedAt = node.clock().instant();
-        launch();
-    }
-
-    private void onConfigured(Duration took) {
-        if (state != ENDING) {
-            phases.put("configure", took);
-            serve();
-        }
-    }
-
-    private void onFatalStepFailed(Step step, String why) {
-        if (state != ENDING) {
-            String name = step.toString().toLowerCase(Locale.ROOT);
-            fail("step failed: step=" + name + " reason=" + why + server.lastErrorSuffix());
-        }
-    }
-
-    private void onLoginStepFailed(String reason) {
-        if (state != ENDING) {
-            deferredTasks.onLoginStepEnded();
-            getContext().getLog().info("logins may be known late: reason={}", reason);
+        } else if ((state == PREPARING || state == STARTING) && startup.canTryAnotherPort(process)) {
+            startup.tryAnotherPort();
+        } else {
+            String reason = "PostgreSQL ended by itself: state=" + state + " status=" + exit.status() + " log="
+                    + process.lastError();
+            end(state == SERVING ? new Cause.Crashed(reason) : new Cause.Failed(reason));
         }
     }
 
@@ -584,9 +448,63 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         fail("deadline passed: state=" + state + hint + server.lastErrorSuffix());
     }
 
+    /** In ENDING a failure is expected, because the step was interrupted. */
+    private void onFatalStepFailed(Step step, String reason) {
+        if (state != ENDING) {
+            String name = step.toString().toLowerCase(Locale.ROOT);
+            fail("step failed: step=" + name + " reason=" + reason + server.lastErrorSuffix());
+        }
+    }
+
+    /** Ends the generation at once. A failure overrides a requested stop, but not an earlier failure or crash. */
+    private void fail(String reason) {
+        if (state != ENDING || shutdown.isRequested()) {
+            end(new Cause.Failed(reason));
+        }
+        server.stopImmediately();
+    }
+
+    private void end(Cause cause) {
+        shutdown.begin(cause);
+        become(ENDING, cause.reason());
+        steps.interrupt();
+        setDeadline(INTERRUPT_DEADLINE);
+    }
+
+    /** Runs after every message, and begins the cleanup once the last step and the server have ended. */
+    private void cleanUpIfIdle() {
+        if (shutdown.canCleanUp()) {
+            monitor.stop();
+            timers.cancel(DEADLINE);
+            standby.stopReporting();
+            statements.stop();
+            shutdown.cleanUp();
+        }
+    }
+
     private void onRemoved(boolean shutDownCleanly) {
         // A server that was never told to recover has changed nothing, whatever its control file says.
-        boolean recovered = attempts > 0 || standby.stream().isPresent();
+        boolean recovered = startup.hasLaunched() || standby.stream().isPresent();
         shutdown.onRemoved(shutDownCleanly || !recovered);
+    }
+
+    private Behavior<GenerationCommand> onPostStop() {
+        admission.release();
+        shutdown.onActorStopped();
+        return this;
+    }
+
+    // The state and its deadline
+
+    private void become(GenerationState next, String reason) {
+        getContext().getLog().info("{} -> {}: {}", state, next, reason);
+        state = next;
+        if (state == CONFIGURING || state == ENDING) {
+            admission.release();
+        }
+    }
+
+    private void setDeadline(Duration limit) {
+        timers.startSingleTimer(DEADLINE, new InternalCommand.DeadlinePassed(state), limit);
     }
 }

@@ -1,0 +1,206 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.Estate;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The steps that bring a generation from an empty directory to a configured server, and the time that each phase took.
+ * The data files and the WAL are written in parallel. The WAL needs both the directory and the {@link Recovery}, which
+ * arrive in either order.
+ */
+final class Startup {
+
+    /** How many ports a start tries. Each was free just before, but another process can take it first. */
+    private static final int PORT_ATTEMPTS = 5;
+
+    /**
+     * One generation in this many begins a new WAL segment. Every Safekeeper has a file for each generation's part of
+     * a segment, and can remove those files only with the whole segment.
+     */
+    private static final int GENERATIONS_PER_SEGMENT = 500;
+
+    private final GenerationContext context;
+    private final GenerationSpec spec;
+    private final ComputeNode node;
+    private final GenerationServer server;
+    private final Map<String, Duration> phases = new LinkedHashMap<>();
+
+    /** Where the generation begins; present once the owner has said so. A takeover replaces it. */
+    private Optional<Recovery> recovery = Optional.empty();
+
+    /** The previous writer's shutdown state; present once the generation is admitted and has its recovery. */
+    private Optional<Prefetch<Estate>> shutdownState = Optional.empty();
+
+    /** Completes when all files but the WAL are written; empty until the directory exists. */
+    private Optional<CompletableFuture<StepResult>> dataFiles = Optional.empty();
+
+    private int port;
+
+    /** How often a server was told to recover. The launch of a standby does not count. */
+    private int attempts;
+
+    /** When recovery or the takeover began; before that, when the actor was created. */
+    private Instant launchedAt;
+
+    Startup(GenerationContext context, GenerationServer server) {
+        this.context = context;
+        this.spec = context.spec();
+        this.node = context.node();
+        this.server = server;
+        this.launchedAt = context.now();
+    }
+
+    Instant launchedAt() {
+        return launchedAt;
+    }
+
+    void recordPhase(String name, Duration took) {
+        phases.put(name, took);
+    }
+
+    /** Records a phase that began at {@link #launchedAt} and ends now. */
+    void endPhase(String name) {
+        recordPhase(name, Duration.between(launchedAt, context.now()));
+    }
+
+    Map<String, Duration> phases() {
+        return Collections.unmodifiableMap(new LinkedHashMap<>(phases));
+    }
+
+    boolean hasRecovery() {
+        return recovery.isPresent();
+    }
+
+    Recovery recovery() {
+        return recovery.orElseThrow();
+    }
+
+    void recoverTo(Recovery target) {
+        recovery = Optional.of(target);
+    }
+
+    void provision() {
+        Instant began = context.now();
+        context.steps()
+                .start(
+                        Step.IMAGE,
+                        () -> new StepResult.Provisioned(
+                                node.provisioner().provision(spec, node::freePort),
+                                Duration.between(began, node.clock().instant())));
+    }
+
+    void onProvisioned(StepResult.Provisioned provisioned) {
+        ServerProvisioner.Directory directory = provisioned.directory();
+        recordPhase("image", provisioned.took());
+        port = directory.port();
+        dataFiles = Optional.of(context.steps()
+                .run(Step.FILES, () -> node.files().writeDataFiles(spec, directory.files())));
+        fetchWalIfPossible();
+    }
+
+    void prefetchShutdownState() {
+        shutdownState = Optional.of(node.files().prefetchShutdownState(spec, recovery()));
+    }
+
+    void fetchWalIfPossible() {
+        if (dataFiles.isPresent() && recovery.isPresent()) {
+            Recovery target = recovery.get();
+            CompletableFuture<StepResult> written = dataFiles.get();
+            Prefetch<Estate> state = shutdownState.orElseThrow();
+            context.steps().run(Step.WAL, () -> node.files().fetchWal(spec, target, state, written));
+        }
+    }
+
+    /** Lets the held server recover, or starts a server if none is held. */
+    void launch() {
+        launchedAt = context.now();
+        attemptLaunch();
+    }
+
+    /** Notes that the standby, which is running already, now recovers to {@code end}. */
+    void beginTakeOver(Recovery end) {
+        launchedAt = context.now();
+        recoverTo(end);
+    }
+
+    void onLaunched(StepResult.Launched launched) {
+        port = launched.port();
+        PostgresProcess process = launched.process();
+        if (!server.isCurrent(process.pid())) {
+            server.watch(process);
+        }
+        notifyWhenReady(process);
+    }
+
+    /** Whether the server has exited only because its port was taken, and attempts are left. */
+    boolean canTryAnotherPort(PostgresProcess exited) {
+        return exited.portWasTaken() && attempts < PORT_ATTEMPTS;
+    }
+
+    /** In PREPARING the launch is still to come. It will find no held server and choose a new port. */
+    void tryAnotherPort() {
+        context.log().info("port was taken meanwhile, trying another: port={}", port);
+        if (context.state().get() == GenerationState.STARTING) {
+            attemptLaunch();
+        }
+    }
+
+    boolean hasLaunched() {
+        return attempts > 0;
+    }
+
+    void verify() {
+        Recovery target = recovery();
+        int listening = port;
+        context.steps().start(Step.VERIFY, () -> {
+            node.files().verifyHistory(spec, target);
+            return new StepResult.Verified(node.launcher().address(spec, listening));
+        });
+    }
+
+    boolean needsConfiguration() {
+        return spec.configured() != ManagedConfiguration.VERSION || beginsSegment();
+    }
+
+    void configure() {
+        WriterAddress address = server.address();
+        boolean switchSegment = beginsSegment();
+        context.steps().run(Step.CONFIGURE, () -> {
+            node.queries().configure(spec, address);
+            if (switchSegment) {
+                node.queries().switchWalSegment(address);
+            }
+        });
+    }
+
+    private boolean beginsSegment() {
+        return spec.generation() % GENERATIONS_PER_SEGMENT == 0;
+    }
+
+    private void attemptLaunch() {
+        attempts++;
+        Recovery target = recovery();
+        Optional<PostgresProcess> held = server.process();
+        if (held.isPresent()) {
+            node.launcher().recover(held.get(), target);
+            notifyWhenReady(held.get());
+            return;
+        }
+        context.steps().start(Step.LAUNCH, () -> {
+            int free = node.freePort();
+            return new StepResult.Launched(node.launcher().launch(spec, target, free), free);
+        });
+    }
+
+    private void notifyWhenReady(PostgresProcess process) {
+        process.ready().thenRun(() -> context.self().tell(new InternalCommand.ServerReady(process.pid())));
+    }
+}

@@ -34,8 +34,9 @@ final class ActorCode {
 
     /** These classes look like parts of actors, but their methods run on other threads. */
     private static final Set<String> ON_OTHER_THREADS = Set.of(
-            // The generation only holds it, and calls it in blocking steps.
-            "Farewell",
+            // The generation only holds these, and calls them in blocking steps.
+            "FinalCommit",
+            "Prefetch",
             // It creates an actor, and the node's main thread closes it.
             "GenerationPart",
             // It passes control between the threads of the simulation, which has no dispatcher.

@@ -156,7 +156,7 @@ public final class ApiClient {
         awaitDatabase(
                 tenant,
                 database,
-                Duration.ofSeconds(30),
+                ChildProcess.STOP_LIMIT,
                 json -> json.path("state").asText().equals("stopped"));
     }
 }

@@ -4,20 +4,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** {@code spg99 node --config FILE} as a child process, on a machine of its own or not. */
 public final class ClusterNodeProcess implements AutoCloseable {
 
     /** To whoever started it: start it again. */
     private static final int START_AGAIN = 75;
-
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(40);
 
     /** Several share the processors and live for minutes: the second compiler would cost them more than it gives. */
     private static final List<String> OPTIONS = List.of("-Xmx320m", "-XX:TieredStopAtLevel=1");
@@ -81,14 +77,12 @@ public final class ClusterNodeProcess implements AutoCloseable {
     /** SIGKILL, for the node's children too: they would be told to end in order. */
     public void kill() {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
-        process.destroyForcibly();
-        await(process, STOP_LIMIT);
+        ChildProcess.kill(process, "the node");
     }
 
     /** SIGTERM, and waits for the orderly end. */
     public void stop() {
-        process.destroy();
-        await(process, STOP_LIMIT);
+        ChildProcess.stop(process, "the node");
     }
 
     /** After it has ended. */
@@ -108,18 +102,6 @@ public final class ClusterNodeProcess implements AutoCloseable {
     public void startAgain(Optional<String> other) {
         classPath = other;
         startAgain();
-    }
-
-    private static void await(Process process, Duration limit) {
-        try {
-            if (!process.waitFor(limit.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IllegalStateException("the node did not end: limit=" + limit);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
     }
 
     @Override

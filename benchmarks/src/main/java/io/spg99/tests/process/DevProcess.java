@@ -10,18 +10,13 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** {@code spg99 dev} as a child process on this process's class path. */
 public final class DevProcess implements AutoCloseable {
-
-    private static final Duration START_LIMIT = Duration.ofSeconds(90);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
     private final Process process;
     private final Path data;
@@ -58,7 +53,7 @@ public final class DevProcess implements AutoCloseable {
 
     /** Waits until a process that {@link #launch} started says that it is ready. */
     public static DevProcess ready(Process process, Path data) throws IOException {
-        ProcessOutput.of(process).await("SPG99 is ready", START_LIMIT);
+        ProcessOutput.of(process).await("SPG99 is ready", ChildProcess.START_LIMIT);
         JsonNode dev = new ObjectMapper().readTree(data.resolve("dev.json").toFile());
         return new DevProcess(process, data, dev);
     }
@@ -170,26 +165,12 @@ public final class DevProcess implements AutoCloseable {
 
     /** SIGTERM, and waits for the orderly end. */
     public void stop() {
-        process.destroy();
-        await();
+        ChildProcess.stop(process, "dev");
     }
 
     /** SIGKILL. */
     public void kill() {
-        process.destroyForcibly();
-        await();
-    }
-
-    private void await() {
-        try {
-            if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IllegalStateException("dev did not end: limit=" + STOP_LIMIT + " pid=" + process.pid());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        ChildProcess.kill(process, "dev");
     }
 
     @Override

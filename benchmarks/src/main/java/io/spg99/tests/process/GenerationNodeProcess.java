@@ -2,16 +2,11 @@ package io.spg99.tests.process;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** {@code spg99 node --roles generation} as a child process on this process's class path. */
 public final class GenerationNodeProcess implements AutoCloseable {
-
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
     private final Process process;
 
@@ -41,7 +36,7 @@ public final class GenerationNodeProcess implements AutoCloseable {
                         data.resolve("pki").toString(),
                         "--seeds",
                         "127.0.0.1:" + clusterPort));
-        ProcessOutput.of(process).await("is ready", START_LIMIT);
+        ProcessOutput.of(process).await("is ready", ChildProcess.START_LIMIT);
         return new GenerationNodeProcess(process);
     }
 
@@ -51,26 +46,12 @@ public final class GenerationNodeProcess implements AutoCloseable {
 
     /** SIGKILL. */
     public void kill() {
-        process.destroyForcibly();
-        await();
+        ChildProcess.kill(process, "the node");
     }
 
     /** SIGTERM, and waits for the orderly end. */
     public void stop() {
-        process.destroy();
-        await();
-    }
-
-    private void await() {
-        try {
-            if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IllegalStateException("the node did not end: limit=" + STOP_LIMIT);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        ChildProcess.stop(process, "the node");
     }
 
     @Override

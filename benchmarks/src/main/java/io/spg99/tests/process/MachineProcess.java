@@ -8,16 +8,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A machine of a cluster, as far as a process with a loopback address and a data directory of its own is one: {@code spg99 join} and
  * {@code spg99 node} with a file that says all.
  */
 public final class MachineProcess implements AutoCloseable {
-
-    private static final Duration JOIN_LIMIT = Duration.ofSeconds(60);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
 
     /** Several run at once and live for seconds: the second compiler would cost them more than it gives. */
     private static final List<String> JVM = List.of("-Xmx320m", "-XX:TieredStopAtLevel=1", "-Djdk.console=java.base");
@@ -57,10 +53,7 @@ public final class MachineProcess implements AutoCloseable {
             in.write(token.getBytes(StandardCharsets.UTF_8));
         }
         String said = new String(join.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (!join.waitFor(JOIN_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-            join.destroyForcibly();
-            throw new IllegalStateException("join did not end: limit=" + JOIN_LIMIT + " output=" + said);
-        }
+        ChildProcess.awaitEnd(join, "join");
         return new Joined(join.exitValue(), said);
     }
 
@@ -83,6 +76,6 @@ public final class MachineProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        process.ifPresent(node -> Program.end(node, STOP_LIMIT));
+        process.ifPresent(node -> Program.end(node, ChildProcess.STOP_LIMIT));
     }
 }

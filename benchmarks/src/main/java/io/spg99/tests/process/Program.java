@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Programs of the machine, of which only matters whether they do what they are asked. */
@@ -26,14 +25,7 @@ public final class Program {
     /** Tells a process to end, and makes it end if it does not within {@code limit}. */
     public static void end(Process process, Duration limit) {
         process.destroy();
-        try {
-            if (!process.waitFor(limit.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            process.destroyForcibly();
-        }
+        ChildProcess.awaitOrKill(process, limit);
     }
 
     /** Waits for the program's end; false too if there is none of that name, or this thread is interrupted. */

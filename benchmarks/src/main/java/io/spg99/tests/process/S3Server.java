@@ -18,7 +18,6 @@ public final class S3Server implements AutoCloseable {
     static final String BUCKET = "spg99";
     private static final String USER = "spg99";
     private static final int PORT = 9000;
-    private static final Duration START_LIMIT = Duration.ofSeconds(30);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
 
@@ -68,11 +67,12 @@ public final class S3Server implements AutoCloseable {
 
     private void await() throws IOException {
         URI ready = URI.create(endpoint + "/minio/health/ready");
-        long end = System.nanoTime() + START_LIMIT.toNanos();
+        long end = System.nanoTime() + ChildProcess.START_LIMIT.toNanos();
         while (!HttpProbe.isOk(ready)) {
             if (!process.isAlive() || System.nanoTime() > end) {
                 close();
-                throw new IOException("MinIO does not start: endpoint=" + endpoint + " limit=" + START_LIMIT);
+                throw new IOException(
+                        "MinIO does not start: endpoint=" + endpoint + " limit=" + ChildProcess.START_LIMIT);
             }
             LockSupport.parkNanos(LOOK_AGAIN.toNanos());
         }

@@ -2,18 +2,13 @@ package io.spg99.tests.process;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** {@code spg99 node --roles safekeeper} as a child process on this process's class path. */
 public final class SafekeeperProcess implements AutoCloseable {
-
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(12);
 
     private final Process process;
     private final ProcessOutput output;
@@ -84,14 +79,13 @@ public final class SafekeeperProcess implements AutoCloseable {
 
     /** Waits until it says that it is a member of a cluster. */
     public SafekeeperProcess awaitReady() {
-        output.await("is ready", START_LIMIT);
+        output.await("is ready", ChildProcess.START_LIMIT);
         return this;
     }
 
     /** SIGKILL. */
     public void kill() {
-        process.destroyForcibly();
-        await();
+        ChildProcess.kill(process, "the Safekeeper");
     }
 
     /** SIGSTOP: its connections stay, and nothing comes from it any more. */
@@ -107,19 +101,7 @@ public final class SafekeeperProcess implements AutoCloseable {
     /** SIGTERM to all of them at once, and waits for their orderly end. */
     public static void stopAll(Collection<SafekeeperProcess> safekeepers) {
         safekeepers.forEach(safekeeper -> safekeeper.process.destroy());
-        safekeepers.forEach(SafekeeperProcess::await);
-    }
-
-    private void await() {
-        try {
-            if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly();
-                throw new IllegalStateException("the Safekeeper did not end: limit=" + STOP_LIMIT);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        safekeepers.forEach(safekeeper -> ChildProcess.awaitEnd(safekeeper.process, "the Safekeeper"));
     }
 
     @Override

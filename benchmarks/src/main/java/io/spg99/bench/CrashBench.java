@@ -1,8 +1,6 @@
 package io.spg99.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
-import io.spg99.storage.wal.Lsn;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
@@ -19,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -42,11 +41,8 @@ final class CrashBench extends Benchmark {
             description = "Load of pgbench before each crash (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
-    @Option(names = "--scale", defaultValue = "50", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
-
-    @Option(names = "--clients", defaultValue = "16", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Mixin
+    private final PgBenchLoad load = new PgBenchLoad(50);
 
     @Override
     void measure(Path directory) throws Exception {
@@ -57,20 +53,18 @@ final class CrashBench extends Benchmark {
     }
 
     private void measure(DevProcess dev, Path directory) throws Exception {
-        PgBench bench = new PgBench("spg99", CommitBench.gateway(dev));
         System.out.println("filling");
-        bench.fill(scale);
+        PgBench bench = load.fill("spg99", dev);
         commit(dev, "CREATE TABLE healed (generation int)");
         Samples healed = new Samples();
         for (int round = 0; round < rounds; round++) {
             Path logs = Files.createDirectory(directory.resolve("logs"));
-            CompletableFuture<Void> load = CompletableFuture.runAsync(() -> underLoad(bench, logs));
+            CompletableFuture<Void> running = CompletableFuture.runAsync(() -> underLoad(bench, logs));
             TimeUnit.SECONDS.sleep(seconds);
-            JsonNode before = database(dev);
-            int generation = before.path("generation").asInt();
+            DemoStatus before = DemoStatus.of(dev);
+            int generation = before.generation();
             Map<String, double[]> then = ColdStartBench.phases(dev.api());
-            long postmaster =
-                    PostgresProcesses.postmaster(dev.data(), before.path("id").asText());
+            long postmaster = PostgresProcesses.postmaster(dev.data(), before.id());
             ProcessHandle.of(postmaster).orElseThrow().destroyForcibly();
             Duration took = heal(dev, generation);
             healed.add(took);
@@ -79,20 +73,20 @@ final class CrashBench extends Benchmark {
                     round,
                     generation,
                     took.toNanos() / 1e6,
-                    lag(before) / (double) (1 << 20),
+                    before.snapshotLag() / (double) (1 << 20),
                     phases(then, ColdStartBench.phases(dev.api())));
-            load.get(HEAL_LIMIT.toSeconds(), TimeUnit.SECONDS);
+            running.get(HEAL_LIMIT.toSeconds(), TimeUnit.SECONDS);
             FileTree.delete(logs);
         }
         System.out.printf(
                 "%d clients, scale %d, %d crashes after %d s of load: median %.0f ms, longest %.0f ms%n",
-                clients, scale, rounds, seconds, healed.medianMillis(), healed.percentileMillis(100));
+                load.clients(), load.scale(), rounds, seconds, healed.medianMillis(), healed.percentileMillis(100));
     }
 
     /** Clients whose transactions are lost leave; pgbench ends with them. */
     private void underLoad(PgBench bench, Path logs) {
         try {
-            bench.log(clients, Duration.ofSeconds(seconds + 5L), List.of("--protocol=prepared"), logs);
+            bench.log(load.clients(), Duration.ofSeconds(seconds + 5L), List.of("--protocol=prepared"), logs);
         } catch (IOException e) {
             String[] words = String.valueOf(e.getMessage()).split("\n", 2);
             System.out.println("pgbench has lost its clients, as it should: " + words[0]);
@@ -122,17 +116,6 @@ final class CrashBench extends Benchmark {
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
-    }
-
-    private static JsonNode database(DevProcess dev) {
-        return dev.api().database(dev.get("tenant"), dev.get("database"));
-    }
-
-    /** Bytes of WAL beyond the newest snapshot. */
-    private static long lag(JsonNode database) {
-        String snapshot = database.path("snapshot_lsn").asText();
-        String wal = database.path("wal_lsn").asText();
-        return snapshot.isEmpty() || wal.isEmpty() ? 0 : Lsn.parse(wal).minus(Lsn.parse(snapshot));
     }
 
     private static String phases(Map<String, double[]> then, Map<String, double[]> now) {

@@ -1,7 +1,5 @@
 package io.spg99.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.storage.wal.Lsn;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -12,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -35,11 +34,8 @@ final class RedoBench extends Benchmark {
             description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
-    @Option(names = "--scale", defaultValue = "20", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
-
-    @Option(names = "--clients", defaultValue = "16", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Mixin
+    private final PgBenchLoad load = new PgBenchLoad(20);
 
     @Override
     void measure(Path directory) throws Exception {
@@ -52,18 +48,16 @@ final class RedoBench extends Benchmark {
     }
 
     private void measure(DevProcess with, DevProcess without) throws Exception {
-        PgBench served = new PgBench("with the Pageserver", CommitBench.gateway(with));
-        PgBench alone = new PgBench("without", CommitBench.gateway(without));
-        served.fill(scale);
-        alone.fill(scale);
+        PgBench served = load.fill("with the Pageserver", with);
+        PgBench alone = load.fill("without", without);
         double[] ratios = new double[rounds];
         List<Long> lags = new ArrayList<>();
         for (int round = 0; round <= rounds; round++) { // the first one warms up
             boolean servedFirst = round % 2 == 0;
-            double first = run(servedFirst ? served : alone, servedFirst ? with : without, clients, seconds);
-            double second = run(servedFirst ? alone : served, servedFirst ? without : with, clients, seconds);
+            double first = run(servedFirst ? served : alone, servedFirst ? with : without);
+            double second = run(servedFirst ? alone : served, servedFirst ? without : with);
             double ratio = servedFirst ? first / second : second / first;
-            long lag = lag(with);
+            long lag = DemoStatus.of(with).snapshotLag();
             System.out.printf(
                     "round %d: with %.0f tps, without %.0f tps, ratio %.3f, lag %.1f MB%s%n",
                     round,
@@ -80,8 +74,8 @@ final class RedoBench extends Benchmark {
         Arrays.sort(ratios);
         System.out.printf(
                 "%d clients, scale %d, %d rounds of %d s: median ratio %.3f, largest lag at the end of a round %.1f MB%n",
-                clients,
-                scale,
+                load.clients(),
+                load.scale(),
                 rounds,
                 seconds,
                 CommitBench.median(ratios),
@@ -97,21 +91,13 @@ final class RedoBench extends Benchmark {
         System.out.printf("after the stop, the snapshot of all of it took %.1f s%n", (System.nanoTime() - began) / 1e9);
     }
 
-    private static double run(PgBench bench, DevProcess dev, int clients, int seconds) throws Exception {
+    private double run(PgBench bench, DevProcess dev) throws Exception {
         // A connection that stays keeps the database awake between the runs.
         try (Connection awake = CommitBench.connect(dev);
                 Statement statement = awake.createStatement()) {
             statement.execute("SELECT 1");
-            return bench.run(clients, Duration.ofSeconds(seconds), List.of("--protocol=simple"))
+            return bench.run(load.clients(), Duration.ofSeconds(seconds), List.of("--protocol=simple"))
                     .tps();
         }
-    }
-
-    /** Bytes of WAL beyond the newest snapshot. */
-    private static long lag(DevProcess dev) {
-        JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
-        String snapshot = database.path("snapshot_lsn").asText();
-        String wal = database.path("wal_lsn").asText();
-        return snapshot.isEmpty() || wal.isEmpty() ? 0 : Lsn.parse(wal).minus(Lsn.parse(snapshot));
     }
 }

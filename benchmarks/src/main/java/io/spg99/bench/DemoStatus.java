@@ -1,0 +1,28 @@
+package io.spg99.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.tests.process.DevProcess;
+
+/** What the API said about a platform's demo database at one moment. */
+record DemoStatus(JsonNode json) {
+
+    static DemoStatus of(DevProcess dev) {
+        return new DemoStatus(dev.api().database(dev.get("tenant"), dev.get("database")));
+    }
+
+    String id() {
+        return json.path("id").asText();
+    }
+
+    int generation() {
+        return json.path("generation").asInt();
+    }
+
+    /** Bytes of WAL beyond the newest snapshot. */
+    long snapshotLag() {
+        String snapshot = json.path("snapshot_lsn").asText();
+        String wal = json.path("wal_lsn").asText();
+        return snapshot.isEmpty() || wal.isEmpty() ? 0 : Lsn.parse(wal).minus(Lsn.parse(snapshot));
+    }
+}

@@ -1,0 +1,34 @@
+package io.spg99.bench;
+
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import picocli.CommandLine.Option;
+
+/** The options and the set-up of a benchmark that runs pgbench on a platform's demo database. */
+final class PgBenchLoad {
+
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale;
+
+    @Option(names = "--clients", defaultValue = "16", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
+    private int clients;
+
+    PgBenchLoad(int defaultScale) {
+        this.scale = defaultScale;
+    }
+
+    int scale() {
+        return scale;
+    }
+
+    int clients() {
+        return clients;
+    }
+
+    /** Fills the demo database, and returns a pgbench that reaches it through the Gateway. */
+    PgBench fill(String name, DevProcess dev) throws IOException {
+        PgBench bench = new PgBench(name, CommitBench.gateway(dev));
+        bench.fill(scale);
+        return bench;
+    }
+}

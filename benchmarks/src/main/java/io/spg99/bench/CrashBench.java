@@ -3,6 +3,7 @@ package io.spg99.bench;
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
+import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,8 +22,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * How long a database is away when its writer crashes under load: from SIGKILL of the postmaster to the first commit of the next
- * generation, of a client that connects through the Gateway until it succeeds.
+ * How long a database is away when its writer crashes under load: from SIGKILL of one of its processes to the first
+ * commit of the next generation, of a client that connects through the Gateway until it succeeds.
  */
 @Command(
         name = "crash",
@@ -31,6 +32,21 @@ import picocli.CommandLine.Option;
 final class CrashBench extends Benchmark {
 
     private static final Duration HEAL_LIMIT = Duration.ofMinutes(5);
+
+    /** The speed limit of the median. A slower run is reported, and still exits with 0. */
+    private static final Duration MEDIAN_LIMIT = Duration.ofSeconds(3);
+
+    private enum Victim {
+        POSTMASTER,
+        BACKEND,
+        WALSENDER
+    }
+
+    @Option(
+            names = "--kill",
+            defaultValue = "postmaster",
+            description = "Process to kill: postmaster, backend or walsender (default: ${DEFAULT-VALUE}).")
+    private Victim victim = Victim.POSTMASTER;
 
     @Option(names = "--rounds", defaultValue = "7", description = "Crashes (default: ${DEFAULT-VALUE}).")
     private int rounds;
@@ -64,8 +80,7 @@ final class CrashBench extends Benchmark {
             DemoStatus before = DemoStatus.of(dev);
             int generation = before.generation();
             Map<String, double[]> then = ColdStartBench.phases(dev.api());
-            long postmaster = PostgresProcesses.postmaster(dev.data(), before.id());
-            ProcessHandle.of(postmaster).orElseThrow().destroyForcibly();
+            ProcessHandle.of(victimPid(dev, before)).orElseThrow().destroyForcibly();
             Duration took = heal(dev, generation);
             healed.add(took);
             System.out.printf(
@@ -81,6 +96,21 @@ final class CrashBench extends Benchmark {
         System.out.printf(
                 "%d clients, scale %d, %d crashes after %d s of load: median %.0f ms, longest %.0f ms%n",
                 load.clients(), load.scale(), rounds, seconds, healed.medianMillis(), healed.percentileMillis(100));
+        System.out.printf(
+                "median %.0f ms, limit %d ms: the limit was %s%n",
+                healed.medianMillis(),
+                MEDIAN_LIMIT.toMillis(),
+                healed.medianMillis() < MEDIAN_LIMIT.toMillis() ? "kept" : "NOT kept");
+    }
+
+    private long victimPid(DevProcess dev, DemoStatus database) throws IOException, SQLException {
+        String select = "SELECT pid FROM pg_stat_activity WHERE backend_type = ";
+        return switch (victim) {
+            case POSTMASTER -> PostgresProcesses.postmaster(dev.data(), database.id());
+            case BACKEND ->
+                WriterAgent.ofDemo(dev).number(select + "'client backend' AND usename = '" + dev.user() + "'");
+            case WALSENDER -> WriterAgent.ofDemo(dev).number(select + "'walsender'");
+        };
     }
 
     /** Clients whose transactions are lost leave; pgbench ends with them. */

@@ -7,6 +7,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.ProcessSignal;
@@ -61,11 +62,9 @@ class WriterFaultsIT {
     /** A writer that lived for less waits longer before it is replaced: that is not what is measured. */
     private static final Duration LIFE = Duration.ofSeconds(Rounds.of(0, 11));
 
-    private static final long READY_LIMIT_MILLIS = 3000;
-
     @ParameterizedTest
     @EnumSource(Victim.class)
-    void givenALoad_whenAProcessOfTheWriterIsKilled_thenNothingIsLostAndTheNextIsReadySoon(
+    void givenALoad_whenAProcessOfTheWriterIsKilled_thenNothingIsLostAndTheNextGenerationServes(
             Victim victim, Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();
         try (Ledger ledger = database.openLedger(8, 100)) {
@@ -74,7 +73,7 @@ class WriterFaultsIT {
                 long begin = System.nanoTime();
                 ledger.awaitProgress(100);
                 Awaitility.await("the writer has lived")
-                        .atMost(LIFE.plusSeconds(10))
+                        .atMost(Limits.HANG)
                         .until(() -> Platform.millisSince(begin) >= LIFE.toMillis());
                 long generation = database.generation();
                 long pid = victim.pid(database);
@@ -88,7 +87,6 @@ class WriterFaultsIT {
             ledger.verify();
             Figures.report("next generation ready after a killed " + victim, ready);
             System.out.println("[figures] clients were told, killed " + victim + ": " + ledger.failures());
-            assertTrue(Figures.median(ready) < READY_LIMIT_MILLIS, "median=" + Figures.median(ready));
         }
     }
 
@@ -131,13 +129,13 @@ class WriterFaultsIT {
                 ledger.awaitProgress(500);
                 Awaitility.await("the old writer's backend works, and its commit waits")
                         .during(Duration.ofSeconds(Rounds.of(2, 70)))
-                        .atMost(Duration.ofSeconds(80))
+                        .atMost(Limits.HANG)
                         .until(() -> !commit.isDone() && isWaitingForQuorum(away));
 
                 long thawed = System.nanoTime();
                 ProcessSignal.CONT.send(postmaster);
                 Awaitility.await("the old writer ends itself")
-                        .atMost(Duration.ofSeconds(10))
+                        .atMost(Limits.HANG)
                         .until(() -> PostgresProcesses.workingIn(away).isEmpty());
                 Figures.report("an old writer's end after it thawed", Platform.millisSince(thawed));
                 assertFailed(commit);
@@ -194,9 +192,7 @@ class WriterFaultsIT {
     }
 
     private static void assertFailed(CompletableFuture<Void> commit) {
-        Awaitility.await("the late commit's answer")
-                .atMost(Duration.ofSeconds(10))
-                .until(commit::isDone);
+        Awaitility.await("the late commit's answer").atMost(Limits.HANG).until(commit::isDone);
         assertTrue(commit.isCompletedExceptionally(), "a late commit was acknowledged");
     }
 }

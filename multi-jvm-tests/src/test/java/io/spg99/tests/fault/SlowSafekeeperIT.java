@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.fault.FaultyLink.Direction;
 import io.spg99.tests.fault.FaultyLink.End;
 import java.io.IOException;
@@ -15,8 +16,10 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +39,9 @@ class SlowSafekeeperIT {
 
     private static final int COMMITS = Rounds.of(20, 200);
     private static final int SLOW_COMMITS = Rounds.of(7, 50);
+    private static final int STREAK = 7;
+
+    private static final String INSERT = "INSERT INTO committed VALUES (1)";
 
     private final Platform platform;
     private TestDatabase database;
@@ -63,31 +69,64 @@ class SlowSafekeeperIT {
         client.close();
     }
 
-    /** Median of some commits one after the other. */
-    private long commitMillis(int count) throws SQLException {
-        long[] nanos = new long[count];
-        try (PreparedStatement insert = client.prepareStatement("INSERT INTO committed VALUES (1)")) {
-            for (int i = 0; i < count; i++) {
-                long begin = System.nanoTime();
-                assertEquals(1, insert.executeUpdate());
-                nanos[i] = System.nanoTime() - begin;
-            }
-        }
-        return TimeUnit.NANOSECONDS.toMillis(Figures.median(nanos));
+    private long commitNanos(PreparedStatement insert) throws SQLException {
+        long begin = System.nanoTime();
+        assertEquals(1, insert.executeUpdate());
+        return System.nanoTime() - begin;
     }
 
-    private void assertFast(String what) throws SQLException {
-        long millis = commitMillis(COMMITS);
+    /**
+     * Commits at least {@code count} times, and until {@link #STREAK} commits in a row each took less than
+     * {@code bound}. A busy machine only postpones such a streak. Commits that wait for a link with that delay never
+     * make one, even if only some of them wait.
+     *
+     * @return the median of all commits, in milliseconds
+     */
+    private long commitUntilFasterThan(Duration bound, int count, String what) throws SQLException {
+        List<Long> nanos = new ArrayList<>();
+        long begin = System.nanoTime();
+        try (PreparedStatement insert = client.prepareStatement(INSERT)) {
+            int streak = 0;
+            while (streak < STREAK || nanos.size() < count) {
+                long took = commitNanos(insert);
+                nanos.add(took);
+                if (streak < STREAK) {
+                    streak = took < bound.toNanos() ? streak + 1 : 0;
+                    assertTrue(
+                            Platform.millisSince(begin) < Limits.HANG.toMillis(),
+                            () -> "%s: no %d commits in a row under %d ms; median of %d commits = %d ms"
+                                    .formatted(what, STREAK, bound.toMillis(), nanos.size(), medianMillis(nanos)));
+                }
+            }
+        }
+        long millis = medianMillis(nanos);
         figure(what, millis);
-        assertTrue(millis < DELAY.toMillis() / 2, "%s: median of a commit = %d ms".formatted(what, millis));
+        return millis;
+    }
+
+    private long medianCommitMillis(int count) throws SQLException {
+        List<Long> nanos = new ArrayList<>();
+        try (PreparedStatement insert = client.prepareStatement(INSERT)) {
+            for (int i = 0; i < count; i++) {
+                nanos.add(commitNanos(insert));
+            }
+        }
+        return medianMillis(nanos);
+    }
+
+    private static long medianMillis(List<Long> nanos) {
+        return TimeUnit.NANOSECONDS.toMillis(
+                Figures.median(nanos.stream().mapToLong(Long::longValue).toArray()));
+    }
+
+    /** A retransmission is the shortest delay that a fault adds here, so a faster commit has waited for no fault. */
+    private void assertFast(String what) throws SQLException {
+        commitUntilFasterThan(FaultyLink.RETRANSMISSION, COMMITS, what);
     }
 
     private void assertAsSlowAsTheDelay(String what) throws SQLException {
-        long millis = commitMillis(SLOW_COMMITS);
-        figure(what, millis);
-        assertTrue(
-                millis >= DELAY.toMillis() && millis < 2 * DELAY.toMillis(),
-                "%s: median of a commit = %d ms".formatted(what, millis));
+        long millis = commitUntilFasterThan(DELAY.multipliedBy(2), SLOW_COMMITS, what);
+        assertTrue(millis >= DELAY.toMillis(), "%s: median of a commit = %d ms".formatted(what, millis));
     }
 
     private static void figure(String what, long millis) {
@@ -131,7 +170,7 @@ class SlowSafekeeperIT {
         // Where the second fastest loses them it is felt.
         link("sk1").hold(Direction.FROM_SAFEKEEPER);
         link("sk2").lose(Direction.FROM_SAFEKEEPER);
-        long millis = commitMillis(SLOW_COMMITS);
+        long millis = medianCommitMillis(SLOW_COMMITS);
         figure("sk1 cut off, packets of sk2 lost", millis);
         assertTrue(millis >= FaultyLink.RETRANSMISSION.toMillis(), "median of a commit = %d ms".formatted(millis));
     }
@@ -158,7 +197,7 @@ class SlowSafekeeperIT {
                     link(id).heal();
                 }
                 // Else both sides find out by themselves that nobody is there: 60 s of silence.
-                database.awaitAllFollow(Duration.ofSeconds(90));
+                database.awaitAllFollow(Limits.HANG.plusSeconds(60));
                 link(id).heal();
                 database.awaitAllFollow();
             }
@@ -171,22 +210,17 @@ class SlowSafekeeperIT {
         for (Direction direction : Direction.values()) {
             link("sk2").hold(direction);
             link("sk3").hold(direction);
-            try (PreparedStatement insert = client.prepareStatement("INSERT INTO committed VALUES (1)")) {
-                Thread waiting = Thread.ofPlatform().daemon().start(() -> {
-                    try {
-                        insert.executeUpdate();
-                    } catch (SQLException e) {
-                        throw new IllegalStateException(e);
-                    }
-                });
+            try (PreparedStatement insert = client.prepareStatement(INSERT)) {
+                FutureTask<Integer> commit = new FutureTask<>(insert::executeUpdate);
+                Thread.ofPlatform().daemon().start(commit);
                 Awaitility.await("the commit waits")
                         .during(Duration.ofSeconds(1))
-                        .atMost(Duration.ofSeconds(10))
-                        .until(() -> waiting.isAlive() && database.agent().number(TestDatabase.WAITING) == 1);
+                        .atMost(Limits.HANG)
+                        .until(() -> !commit.isDone() && database.agent().number(TestDatabase.WAITING) == 1);
                 for (String id : List.of("sk2", "sk3")) {
                     link(id).heal();
                 }
-                assertTrue(waiting.join(Duration.ofSeconds(20)), "answered when the Safekeepers are back");
+                assertEquals(1, commit.get(Limits.HANG_SECONDS, TimeUnit.SECONDS), "acknowledged when they are back");
             }
             database.awaitAllFollow();
         }

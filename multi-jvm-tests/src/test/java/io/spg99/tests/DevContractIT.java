@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static io.spg99.tests.Exit.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -18,7 +19,6 @@ import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -27,10 +27,8 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,6 +37,12 @@ import org.junit.jupiter.api.Test;
 /** What {@code ./spg99 dev} promises about itself: files, ports, signals, and what is left behind. */
 @Slow
 class DevContractIT {
+
+    /** A program that has not stopped within the time it promises halts itself, with exit code 1. */
+    private static final int ORDERLY_END_BY_SIGTERM = 143;
+
+    /** A promise of the product. */
+    private static final Duration ORPHAN_LIMIT = Duration.ofSeconds(5);
 
     private Path directory;
 
@@ -52,39 +56,25 @@ class DevContractIT {
         FileTree.delete(directory);
     }
 
-    private record Outcome(int exitCode, String output) {}
-
-    private static Outcome run(String... arguments) throws Exception {
-        return finish(JavaProcess.start(List.of(arguments)));
-    }
-
-    private static Outcome finish(Process process) throws Exception {
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(30, TimeUnit.SECONDS), "did not end: " + output);
-        return new Outcome(process.exitValue(), output);
-    }
-
-    private static void assertRefused(Outcome outcome, String hint) {
-        assertEquals(1, outcome.exitCode(), outcome.output());
-        List<String> lines = outcome.output().lines().toList();
-        assertEquals(1, lines.size(), outcome.output());
-        assertTrue(lines.get(0).startsWith("spg99: ") && lines.get(0).contains(hint), outcome.output());
-    }
-
     @Test
     void helpAndVersionExist() throws Exception {
-        assertTrue(run("--help").output().contains("dev"));
-        assertTrue(run("dev", "--help").output().contains("--idle-timeout"));
-        assertTrue(run("--version").output().contains("spg99"));
-        assertEquals(2, run("dev", "--no-such-option").exitCode());
+        // The calls are independent, so their JVMs start side by side.
+        Process help = JavaProcess.start(List.of("--help"));
+        Process devHelp = JavaProcess.start(List.of("dev", "--help"));
+        Process version = JavaProcess.start(List.of("--version"));
+        Process wrong = JavaProcess.start(List.of("dev", "--no-such-option"));
+        assertTrue(Exit.of(help).output().contains("dev"));
+        assertTrue(Exit.of(devHelp).output().contains("--idle-timeout"));
+        assertTrue(Exit.of(version).output().contains("spg99"));
+        assertEquals(2, Exit.of(wrong).code());
     }
 
     @Test
     void givenABusyPort_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
         try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = String.valueOf(busy.getLocalPort());
-            assertRefused(finish(DevProcess.launch(directory.resolve("a"), "--http-port", port)), "--http-port");
-            assertRefused(finish(DevProcess.launch(directory.resolve("b"), "--gateway-port", port)), "--gateway-port");
+            assertRefused(DevProcess.launch(directory.resolve("a"), "--http-port", port), "--http-port");
+            assertRefused(DevProcess.launch(directory.resolve("b"), "--gateway-port", port), "--gateway-port");
         }
     }
 
@@ -92,21 +82,20 @@ class DevContractIT {
     void givenADirectoryOfSomebodyElse_whenStarted_thenItIsLeftAlone() throws Exception {
         Path foreign = Files.createDirectory(directory.resolve("foreign"));
         Path file = Files.writeString(foreign.resolve("thesis.txt"), "years of work");
-        assertRefused(finish(DevProcess.launch(foreign)), "--data");
-        assertRefused(finish(DevProcess.launch(foreign, "--reset")), "--data");
+        assertRefused(DevProcess.launch(foreign), "--data");
+        assertRefused(DevProcess.launch(foreign, "--reset"), "--data");
         assertTrue(Files.exists(file));
-        assertRefused(finish(DevProcess.launch(file)), "--data");
+        assertRefused(DevProcess.launch(file), "--data");
     }
 
     @Test
     void givenARunningPlatform_whenASecondStartsOnItsDirectory_thenItIsRefused() throws Exception {
         Path data = directory.resolve("data");
         try (DevProcess first = DevProcess.start(data)) {
-            assertRefused(finish(DevProcess.launch(data)), "another spg99");
+            assertRefused(DevProcess.launch(data), "another spg99");
             String httpPort = first.get("api_url").replaceAll(".*:", "");
             assertRefused(
-                    finish(DevProcess.launch(
-                            data, "--http-port", httpPort, "--gateway-port", first.get("gateway_port"))),
+                    DevProcess.launch(data, "--http-port", httpPort, "--gateway-port", first.get("gateway_port")),
                     "another spg99");
             assertTrue(first.process().isAlive());
 
@@ -134,12 +123,12 @@ class DevContractIT {
             ledger.awaitProgress(500);
             dev.kill();
             Awaitility.await("end of every PostgreSQL process")
-                    .atMost(Duration.ofSeconds(5))
+                    .atMost(ORPHAN_LIMIT)
                     .until(() -> PostgresProcesses.workingBelow(data).isEmpty());
             ledger.stop();
             Process starting = DevProcess.launch(data);
             Awaitility.await("the killed program's dev.json to be gone")
-                    .atMost(Duration.ofSeconds(20))
+                    .atMost(Limits.HANG)
                     .until(() -> !Files.exists(data.resolve("dev.json")));
             try (DevProcess again = DevProcess.ready(starting, data)) {
                 assertEquals(dev.password(), again.password());
@@ -160,10 +149,8 @@ class DevContractIT {
             ledger.createTable();
             ledger.start(2);
             ledger.awaitProgress(50);
-            Instant begin = Instant.now();
             dev.stop();
-            Duration took = Duration.between(begin, Instant.now());
-            assertTrue(took.compareTo(Duration.ofSeconds(10)) < 0, "took " + took);
+            assertEquals(ORDERLY_END_BY_SIGTERM, dev.process().exitValue());
             assertEquals(List.of(), PostgresProcesses.workingBelow(data));
             ledger.stop();
             try (DevProcess last = DevProcess.start(data)) {
@@ -199,7 +186,7 @@ class DevContractIT {
                         .awaitDatabase(
                                 dev.get("tenant"),
                                 dev.get("database"),
-                                Duration.ofSeconds(20),
+                                Limits.HANG,
                                 database -> database.path("state").asText().equals("stopped"));
                 execute(dev, "INSERT INTO kept VALUES (1)");
             }
@@ -236,7 +223,7 @@ class DevContractIT {
         assumeTrue(other.isPresent(), "needs root and setpriv; as an ordinary user every other test shows it");
         OrdinaryUser user = other.orElseThrow();
         Path closed = Files.createDirectory(directory.resolve("closed"));
-        assertRefused(finish(DevProcess.launch(user, closed.resolve("data"))), "--data");
+        assertRefused(DevProcess.launch(user, closed.resolve("data")), "--data");
 
         Path home = Files.createDirectory(directory.resolve("home"));
         user.own(home);

@@ -1,24 +1,25 @@
 package io.spg99.tests;
 
+import static io.spg99.tests.Exit.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.OrdinaryUser;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,18 +41,9 @@ class DevOptionsIT {
         FileTree.delete(directory);
     }
 
-    private static void assertRefused(Process process, String hint) throws Exception {
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(30, TimeUnit.SECONDS), "did not end: " + output);
-        assertEquals(1, process.exitValue(), output);
-        List<String> lines = output.lines().toList();
-        assertEquals(1, lines.size(), output);
-        assertTrue(lines.get(0).startsWith("spg99: ") && lines.get(0).contains(hint), output);
-    }
-
     private static void connect(DevProcess dev) throws SQLException {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password())) {
-            assertTrue(connection.isValid(10));
+            assertTrue(connection.isValid(Limits.HANG_SECONDS));
         }
     }
 
@@ -64,7 +56,7 @@ class DevOptionsIT {
                     .awaitDatabase(
                             "demo",
                             "app",
-                            Duration.ofSeconds(15),
+                            Limits.HANG,
                             json -> json.path("state").asText().equals("stopped")
                                     && json.path("generation").asInt() > 1);
         }
@@ -123,7 +115,7 @@ class DevOptionsIT {
                     202,
                     first.api().delete("/v2/tenants/demo/dbs/app?force=true").status());
             Awaitility.await("demo database gone")
-                    .atMost(Duration.ofSeconds(15))
+                    .atMost(Limits.HANG)
                     .until(() -> first.api().get("/v2/tenants/demo/dbs/app").status() == 404);
         }
         try (DevProcess again = DevProcess.start(data)) {
@@ -138,16 +130,21 @@ class DevOptionsIT {
         }
     }
 
-    /** Root may write wherever there is a file system that lets anybody. */
     @Test
     void givenADirectoryThatCannotBeWritten_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
         assertRefused(DevProcess.launch(Path.of("/proc/spg99")), "--data");
+    }
+
+    @Test
+    void givenADirectoryWithoutWritePermission_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
         Path closed = Files.createDirectory(
                 directory.resolve("closed"),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r-xr-xr-x")));
-        if (!Files.isWritable(closed)) {
-            assertRefused(DevProcess.launch(closed), "--data");
-            assertRefused(DevProcess.launch(closed.resolve("data")), "--data");
+        // Permissions do not stop root, so root starts the program as another user.
+        Optional<OrdinaryUser> other = OrdinaryUser.in(directory);
+        assumeTrue(other.isPresent() || !Files.isWritable(closed), "root needs setpriv to become an ordinary user");
+        for (Path data : List.of(closed, closed.resolve("data"))) {
+            assertRefused(other.isPresent() ? DevProcess.launch(other.get(), data) : DevProcess.launch(data), "--data");
         }
     }
 

@@ -14,7 +14,6 @@ import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,7 +79,7 @@ class SafekeeperProcessesIT {
     private DevProcess startEverything() throws IOException {
         Process dev = launchDev();
         Awaitility.await("certificate authority")
-                .atMost(Duration.ofSeconds(30))
+                .atMost(Limits.HANG)
                 .until(() -> Files.exists(data.resolve("pki").resolve("ca.crt")));
         for (String id : ALL) {
             start(id);
@@ -142,7 +141,7 @@ class SafekeeperProcessesIT {
             assertEquals(1, BulkLoad.number(dev, "SELECT 1"));
             BulkLoad load = new BulkLoad(dev);
             Awaitility.await("all three follow")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .until(() -> load.writer().number("SELECT count(*) FROM pg_stat_replication") == 3);
 
             safekeeper("sk3").freeze();
@@ -194,11 +193,7 @@ class SafekeeperProcessesIT {
     private void assertRefused(String hint, String... options) throws Exception {
         Process process = SafekeeperProcess.launch(options);
         launched.add(process);
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(30, TimeUnit.SECONDS), "did not end: " + output);
-        assertEquals(1, process.exitValue(), output);
-        assertEquals(1, output.lines().count(), output);
-        assertTrue(output.startsWith("spg99: ") && output.contains(hint), output);
+        Exit.assertRefused(process, hint);
     }
 
     @Test

@@ -1,0 +1,32 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+
+/** The exit code and the output of a call of {@code spg99} that ends by itself. */
+record Exit(int code, String output) {
+
+    /** Waits before it reads, because no limit ends a read from a pipe. So the output must fit into the pipe. */
+    static Exit of(Process process) throws IOException, InterruptedException {
+        boolean ended = process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+        if (!ended) {
+            // Process.destroyForcibly would also close the pipe.
+            process.toHandle().destroyForcibly();
+        }
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertTrue(ended, "did not end: " + output);
+        return new Exit(process.exitValue(), output);
+    }
+
+    /** Asserts that the process ends with exit code 1 and one line that contains {@code hint}. */
+    static void assertRefused(Process process, String hint) throws IOException, InterruptedException {
+        Exit exit = of(process);
+        assertEquals(1, exit.code(), exit.output());
+        assertEquals(1, exit.output().lines().count(), exit.output());
+        assertTrue(exit.output().startsWith("spg99: ") && exit.output().contains(hint), exit.output());
+    }
+}

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -53,7 +54,7 @@ class BadInputIT {
 
     private static void assertServes() throws SQLException {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password())) {
-            assertTrue(connection.isValid(10));
+            assertTrue(connection.isValid(Limits.HANG_SECONDS));
         }
     }
 
@@ -84,7 +85,7 @@ class BadInputIT {
 
     @Test
     void givenRandomBytes_whenSentToTheGateway_thenItClosesAndServesOn() throws Exception {
-        Random random = new Random(42);
+        Random random = Seed.random();
         int violations = 0;
         for (int i = 0; i < 200; i++) {
             byte[] garbage = new byte[1 + random.nextInt(2000)];

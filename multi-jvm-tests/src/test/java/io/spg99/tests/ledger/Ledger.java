@@ -1,5 +1,7 @@
 package io.spg99.tests.ledger;
 
+import io.spg99.testing.rules.Seed;
+import io.spg99.tests.Limits;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -13,10 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Queue;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -109,9 +111,9 @@ public final class Ledger implements AutoCloseable {
 
     /** Starts clients and the auditor. */
     public void start(int clientCount) {
+        SplittableRandom random = new SplittableRandom(Seed.get());
         for (int client = 1; client <= clientCount; client++) {
-            int number = client;
-            run("ledger-" + client, () -> new Client(number).run());
+            run("ledger-" + client, new Client(client, random.split())::run);
         }
         run("auditor", () -> new Auditor().run());
     }
@@ -124,7 +126,7 @@ public final class Ledger implements AutoCloseable {
     public void awaitProgress(int count) throws InterruptedException {
         Progress wanted = new Progress(history.acknowledged() + (long) count);
         progress = wanted;
-        if (history.acknowledged() < wanted.goal && !wanted.reached.await(60, TimeUnit.SECONDS)) {
+        if (history.acknowledged() < wanted.goal && !wanted.reached.await(Limits.HANG_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("no progress: acknowledged=" + history.acknowledged() + " goal=" + wanted.goal
                     + " failures=" + failures);
         }
@@ -134,8 +136,7 @@ public final class Ledger implements AutoCloseable {
     public void stop() throws InterruptedException {
         running = false;
         for (Thread thread : threads) {
-            thread.join(TimeUnit.SECONDS.toMillis(70));
-            if (thread.isAlive()) {
+            if (!thread.join(Limits.HANG)) {
                 throw new AssertionError("a client hangs: " + thread.getName());
             }
         }
@@ -201,14 +202,16 @@ public final class Ledger implements AutoCloseable {
     private final class Client {
 
         private final int client;
+        private final SplittableRandom random;
 
         /** Number of the last one that was acknowledged, and of the last one asked for. */
         private int acknowledged;
 
         private int asked;
 
-        Client(int client) {
+        Client(int client, SplittableRandom random) {
             this.client = client;
+            this.random = random;
         }
 
         void run() {
@@ -226,7 +229,6 @@ public final class Ledger implements AutoCloseable {
         }
 
         private Transfer next() {
-            ThreadLocalRandom random = ThreadLocalRandom.current();
             int from = random.nextInt(ACCOUNTS);
             int to = (from + 1 + random.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
             return new Transfer(client, asked + 1, from, to, random.nextInt(1, 100));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
@@ -36,8 +37,8 @@ class JournalLossIT {
     /** Of each database. */
     private static final int CLIENTS = 2;
 
-    /** 2 s on a quiet machine; here others may use it as well. */
-    private static final Duration SOON = Duration.ofSeconds(20);
+    /** A wake takes 2 s on a quiet machine. This limit shows that it waits for no long timeout of the product. */
+    private static final Duration WAKE_LIMIT = Duration.ofSeconds(20);
 
     private static Path directory;
     private static DevProcess dev;
@@ -93,8 +94,10 @@ class JournalLossIT {
 
     /** The one that was frozen last may be on its way to be replaced. */
     private static void strike(boolean freezes) throws IOException {
-        long server =
-                Awaitility.await().atMost(SOON).ignoreExceptions().until(JournalLossIT::postmaster, pid -> pid > 0);
+        long server = Awaitility.await()
+                .atMost(Limits.HANG)
+                .ignoreExceptions()
+                .until(JournalLossIT::postmaster, pid -> pid > 0);
         (freezes ? ProcessSignal.STOP : ProcessSignal.KILL).send(server);
     }
 
@@ -146,7 +149,7 @@ class JournalLossIT {
         Figures.report("journal lost: the wake of another database", wakes);
         Figures.report("journal lost: longest transaction of running databases", struck);
         Figures.report("journal there: longest transaction of running databases", calm);
-        assertTrue(Figures.median(wakes) < SOON.toMillis());
+        assertTrue(Figures.median(wakes) < WAKE_LIMIT.toMillis());
     }
 
     /** A sleeping database wakes, the others go on, and it sleeps again. */
@@ -169,16 +172,23 @@ class JournalLossIT {
         String tenant = dev.get("tenant");
         dev.api().post("/v2/tenants/" + tenant + "/dbs", "{\"name\":\"restless\"}");
         for (int round = 0; round < Rounds.of(2, 10); round++) {
+            dev.api().post("/v2/tenants/" + tenant + "/dbs/restless/start", "");
+            kill();
+            awaitState("restless", "ready");
             assertEquals(1, one(dev.jdbcUrl("restless"), dev.user(), dev.password()));
             dev.api().post("/v2/tenants/" + tenant + "/dbs/restless/stop", "");
             kill();
-            dev.api()
-                    .awaitDatabase(
-                            tenant,
-                            "restless",
-                            SOON,
-                            database -> database.path("state").asText().equals("stopped"));
+            awaitState("restless", "stopped");
         }
+    }
+
+    private static void awaitState(String database, String state) {
+        dev.api()
+                .awaitDatabase(
+                        dev.get("tenant"),
+                        database,
+                        Limits.HANG,
+                        json -> json.path("state").asText().equals(state));
     }
 
     @Test

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +40,9 @@ class ClientIT {
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
     private static final Path RECIPES = Path.of("..", "docs", "CLI.md");
     private static final int LIMIT_SECONDS = 180;
+
+    private static final String CLEAR_SCREEN = "\033[H\033[2J";
+    private static final int TWO_REFRESHES_MILLIS = 2500;
 
     /** In the order of a user's day, with {@code T} for a tenant of its own and {@code O} for the output that is asked for. */
     private static final List<String> DAY = List.of(
@@ -80,9 +85,6 @@ class ClientIT {
             "db delete T/shop --yes --wait O",
             "tenant delete T --cascade --yes O");
 
-    /** Those whose part of the API is still to come: they say so until then. */
-    private static final List<String> LATER = List.of();
-
     @TempDir
     static Path home;
 
@@ -106,13 +108,15 @@ class ClientIT {
 
     /** In a terminal of its own, in which {@code typed} is typed; its output is all there. */
     private static Outcome terminal(String command, String typed) throws Exception {
-        return run(List.of("script", "--quiet", "--return", "--command", command, "/dev/null"), typed);
+        return run(inTerminal(command), typed);
     }
 
-    private static Outcome run(List<String> command, String input) throws Exception {
-        Path err = Files.createTempFile(home, "err", "");
-        ProcessBuilder builder =
-                new ProcessBuilder(command).directory(home.toFile()).redirectError(err.toFile());
+    private static List<String> inTerminal(String command) {
+        return List.of("script", "--quiet", "--return", "--command", command, "/dev/null");
+    }
+
+    private static ProcessBuilder builder(List<String> command) {
+        ProcessBuilder builder = new ProcessBuilder(command).directory(home.toFile());
         // A terminal without anybody has no lines, for which psql calls a pager.
         builder.environment()
                 .putAll(Map.of(
@@ -128,7 +132,12 @@ class ClientIT {
                         dev.get("api_key")));
         List.of("SPG99_URL", "SPG99_TOKEN", "SPG99_PROFILE", "XDG_CONFIG_HOME", "NO_COLOR")
                 .forEach(builder.environment()::remove);
-        Process process = builder.start();
+        return builder;
+    }
+
+    private static Outcome run(List<String> command, String input) throws Exception {
+        Path err = Files.createTempFile(home, "err", "");
+        Process process = builder(command).redirectError(err.toFile()).start();
         try (OutputStream in = process.getOutputStream()) {
             in.write(input.getBytes(StandardCharsets.UTF_8));
             in.flush();
@@ -164,8 +173,9 @@ class ClientIT {
     void everyCommandWorksInEveryPlaceAndForm(String place, String form) throws Exception {
         String tenant = place + "_" + form;
         String key = "";
+        boolean hasPsql = isInstalled("psql");
         for (String call : DAY) {
-            if (call.startsWith("psql") && !isInstalled("psql")) {
+            if (call.startsWith("psql") && !hasPsql) {
                 continue;
             }
             String command = "./spg99 "
@@ -173,16 +183,12 @@ class ClientIT {
                             .replace(" KEY ", " " + key + " ")
                             .replace(" URL ", " " + dev.get("api_url") + " ")
                             .replaceFirst(" O$", " -o " + form);
-            // On a terminal it goes on until somebody has seen enough.
-            boolean endless = place.equals("terminal") && call.startsWith("top ");
-            Outcome outcome = place.equals("pipe")
-                    ? pipe(command)
-                    : terminal(endless ? "timeout --foreground 5 " + command : command, "");
-            if (LATER.stream().anyMatch(call::startsWith) && outcome.exitCode() == 1) {
-                assertTrue((outcome.out() + outcome.err()).contains("needs a newer server"), command + outcome);
+            if (place.equals("terminal") && call.startsWith("top ")) {
+                assertDrawsAndGoesOn(command);
                 continue;
             }
-            assertEquals(endless ? 124 : 0, outcome.exitCode(), command + outcome);
+            Outcome outcome = place.equals("pipe") ? pipe(command) : terminal(command, "");
+            assertEquals(0, outcome.exitCode(), command + outcome);
             assertFalse(
                     outcome.out().isBlank() && !call.startsWith("apply") && !call.startsWith("logs"),
                     command + outcome);
@@ -197,6 +203,27 @@ class ClientIT {
                                 .findFirst()
                                 .orElseThrow();
             }
+        }
+        assumeTrue(hasPsql, "psql is not installed, so its command was left out");
+    }
+
+    /** Asserts that a command draws a screen in a terminal and keeps running, and then ends it. */
+    private static void assertDrawsAndGoesOn(String command) throws Exception {
+        // The timeout ends a command that hangs, and with it the read below.
+        Process process = builder(inTerminal("timeout --foreground " + LIMIT_SECONDS + " " + command))
+                .redirectErrorStream(true)
+                .start();
+        try {
+            Optional<String> first = process.inputReader(StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> line.replace(CLEAR_SCREEN, ""))
+                    .filter(line -> !line.isBlank())
+                    .findFirst();
+            assertTrue(first.isPresent(), command);
+            assertFalse(process.waitFor(TWO_REFRESHES_MILLIS, TimeUnit.MILLISECONDS), command + first);
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroy);
+            Program.end(process, Limits.HANG);
         }
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.InstalledPackage;
 import io.spg99.tests.process.Machines;
@@ -39,7 +40,6 @@ class ThreeMachinesIT {
     private static final int MACHINES = 3;
     private static final int STORAGE = MACHINES + 1;
     private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
-    private static final Duration LIMIT = Duration.ofMinutes(1);
 
     private final List<Process> running = new ArrayList<>();
     private Path directory;
@@ -131,7 +131,7 @@ class ThreeMachinesIT {
 
     private void awaitNode(int machine, String words) {
         Awaitility.await("db" + machine + " says: " + words)
-                .atMost(LIMIT)
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> {
                     String said = said(machine, "node.out");
@@ -141,7 +141,7 @@ class ThreeMachinesIT {
 
     private String type(int machine, String command) throws Exception {
         Process process = begin(machine, command, "command.out");
-        assertTrue(process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), command);
+        assertTrue(process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), command);
         String said = said(machine, "command.out");
         assertEquals(0, process.exitValue(), command + ": " + said);
         return said;
@@ -169,6 +169,7 @@ class ThreeMachinesIT {
         for (int machine = 1; machine <= MACHINES; machine++) {
             assertEquals("42", dsn.query(machines.address(machine), "SELECT 42"));
         }
+        assumeTrue(storage.isPresent(), "minio is not installed, so the machines shared a directory");
     }
 
     /** As the reader does who has made them on the first machine. */

@@ -36,6 +36,9 @@ class GeneratedClientsIT {
     private static final String JDK =
             Path.of(System.getProperty("java.home"), "bin").toString();
 
+    /** These JVMs live for seconds, too short for the optimising compiler to pay. */
+    private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
+
     @TempDir
     private static Path directory;
 
@@ -64,7 +67,15 @@ class GeneratedClientsIT {
                 {"generatorName": "typescript-fetch", "inputSpec": "%s", "outputDir": "client",
                   "additionalProperties": {"importFileExtension": ".js"}}
                 """.formatted(description));
-        succeed(JDK + "/java", "-jar", generator.toString(), "batch", "--fail-fast", "java.json", "typescript.json");
+        succeed(
+                JDK + "/java",
+                QUICK_START,
+                "-jar",
+                generator.toString(),
+                "batch",
+                "--fail-fast",
+                "java.json",
+                "typescript.json");
     }
 
     private record Ended(int status, String output) {}
@@ -103,8 +114,8 @@ class GeneratedClientsIT {
                     "-DincludeScope=compile",
                     "-DoutputDirectory=" + libraries);
         }
-        List<String> compile = new ArrayList<>(
-                List.of(JDK + "/javac", "-nowarn", "-proc:none", "-d", "classes", "-cp", libraries + "/*"));
+        List<String> compile = new ArrayList<>(List.of(
+                JDK + "/javac", "-J" + QUICK_START, "-nowarn", "-proc:none", "-d", "classes", "-cp", libraries + "/*"));
         try (Stream<Path> files = Files.walk(directory.resolve("java").resolve("src"))) {
             files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(compile::add);
         }
@@ -114,6 +125,7 @@ class GeneratedClientsIT {
                 "done",
                 succeed(
                         JDK + "/java",
+                        QUICK_START,
                         "-cp",
                         "classes:" + libraries + "/*",
                         "Use",

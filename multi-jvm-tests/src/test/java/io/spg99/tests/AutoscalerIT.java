@@ -56,7 +56,7 @@ class AutoscalerIT {
             change(dev, path, "{\"idle_timeout\":\"1s\"}");
             await(dev, json -> "stopped".equals(json.path("state").asText()));
             Awaitility.await("the last event")
-                    .atMost(Duration.ofSeconds(10))
+                    .atMost(Limits.HANG)
                     .until(() -> states(events, id).endsWith("stopped"));
             assertEquals("booting ready stopping stopped", states(events, id));
             events.assertHandoffsInOrder(id);

@@ -56,7 +56,7 @@ final class BulkLoad {
         long before = written();
         CompletableFuture<Void> load = start();
         Awaitility.await("the load commits")
-                .atMost(Duration.ofSeconds(60 + MEGABYTES / 10))
+                .atMost(Limits.HANG.plusSeconds(MEGABYTES / 10))
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> {
                     writer.checkpoint();
@@ -72,7 +72,7 @@ final class BulkLoad {
         long enough = written() + MEGABYTES * 750_000L;
         CompletableFuture<Void> load = start();
         Awaitility.await("WAL is written and removed")
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(500))
                 .until(() -> {
                     writer.checkpoint();
@@ -103,7 +103,7 @@ final class BulkLoad {
 
     void awaitWalRemoved() {
         Awaitility.await("WAL that two Safekeepers have is removed")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {
                     writer.checkpoint();

@@ -16,7 +16,6 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -144,13 +143,13 @@ class ClientProgramsIT {
         assumeInstalled("psql", 13);
         Process psql = launch("psql", dev.get("dsn"), "-c", "SELECT pg_sleep(60) /* cancel me */");
         Awaitility.await("the query to run")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Limits.HANG)
                 .until(() -> number("SELECT count(*) FROM pg_stat_activity WHERE query LIKE '%cancel me%'"
                                 + " AND state = 'active' AND pid <> pg_backend_pid()")
                         == 1);
         new ProcessBuilder("kill", "-INT", String.valueOf(psql.pid())).start().waitFor();
         String output = new String(psql.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(psql.waitFor(10, TimeUnit.SECONDS));
+        assertTrue(psql.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS));
         assertTrue(output.contains("canceling statement due to user request"), output);
     }
 

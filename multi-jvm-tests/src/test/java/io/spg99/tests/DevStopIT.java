@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 @Slow
 class DevStopIT {
 
-    private static final int LIMIT_SECONDS = 10;
+    /** Two promises of the product. Timers keep them, so the speed of the machine hardly matters. */
+    private static final int STOP_LIMIT_SECONDS = 10;
+
+    private static final Duration ORPHAN_LIMIT = Duration.ofSeconds(5);
 
     private Path directory;
     private Path data;
@@ -48,6 +51,7 @@ class DevStopIT {
         }
         // A copy of an image that was being made ends by itself a moment after its platform.
         Awaitility.await("everything is deleted")
+                .atMost(Limits.HANG)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     FileTree.delete(directory);
@@ -87,9 +91,9 @@ class DevStopIT {
     }
 
     private void assertEndsInTime() throws InterruptedException {
-        assertTrue(dev.process().waitFor(LIMIT_SECONDS, TimeUnit.SECONDS), "still running");
+        assertTrue(dev.process().waitFor(STOP_LIMIT_SECONDS, TimeUnit.SECONDS), "still running");
         Awaitility.await("end of every PostgreSQL process")
-                .atMost(Duration.ofSeconds(5))
+                .atMost(ORPHAN_LIMIT)
                 .until(() -> PostgresProcesses.workingBelow(data).isEmpty());
     }
 
@@ -104,7 +108,7 @@ class DevStopIT {
     @Test
     void givenAFrozenWriter_whenInterrupted_thenItEndsInOrderAndLeavesNoProcess() throws Exception {
         try (Connection connection = use()) {
-            assertTrue(connection.isValid(LIMIT_SECONDS));
+            assertTrue(connection.isValid(Limits.HANG_SECONDS));
             String id = dev.api().database("demo", "app").path("id").asText();
             freeze(PostgresProcesses.ofDatabase(data, id));
             int status = interrupt();
@@ -117,7 +121,7 @@ class DevStopIT {
     @Test
     void givenAFrozenJournal_whenTerminated_thenItEndsAllTheSameAndLeavesNoProcess() throws Exception {
         try (Connection connection = use()) {
-            assertTrue(connection.isValid(LIMIT_SECONDS));
+            assertTrue(connection.isValid(Limits.HANG_SECONDS));
             freeze(PostgresProcesses.ofDatabase(data, "system"));
             dev.process().destroy();
             assertEndsInTime();

@@ -16,7 +16,6 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -132,7 +131,7 @@ class MainJobIT {
                 .awaitDatabase(
                         kept.tenant(),
                         kept.database(),
-                        Duration.ofSeconds(30),
+                        Limits.HANG,
                         json -> json.path("snapshot_lsn").isTextual()
                                 && json.path("snapshot_lsn").equals(json.path("wal_lsn"))
                                 && json.path("storage_bytes").asLong() > 0);
@@ -158,7 +157,7 @@ class MainJobIT {
                 .awaitDatabase(
                         kept.tenant(),
                         kept.database(),
-                        Duration.ofSeconds(30),
+                        Limits.HANG,
                         json -> json.path("state").asText().equals("ready"));
         List<String> caches = new ArrayList<>();
         for (Path base : PostgresProcesses.directoriesNamed(dev.data(), "base")) {
@@ -183,7 +182,7 @@ class MainJobIT {
                 .awaitDatabase(
                         idle.tenant(),
                         idle.database(),
-                        Duration.ofSeconds(15),
+                        Limits.HANG,
                         json -> json.path("state").asText().equals("stopped"));
         assertEquals(List.of(), PostgresProcesses.ofDatabase(dev.data(), idle.id()));
     }
@@ -264,7 +263,7 @@ class MainJobIT {
         assertEquals(
                 202, dev.api().delete("/v2/tenants/gone/dbs/app?force=true").status());
         Awaitility.await("database gone")
-                .atMost(Duration.ofSeconds(15))
+                .atMost(Limits.HANG)
                 .until(() -> dev.api().get("/v2/tenants/gone/dbs/app").status() == 404);
         assertEquals(List.of(), PostgresProcesses.ofDatabase(dev.data(), gone.id()));
         for (String safekeeper : List.of("sk1", "sk2", "sk3")) {

@@ -11,7 +11,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
@@ -95,11 +94,11 @@ class SqlIT {
             CompletableFuture<HttpResponse<String>> asked = client.sendAsync(
                     request(dev.password(), "SELECT pg_sleep(3600)"), HttpResponse.BodyHandlers.ofString());
             Awaitility.await("the query runs")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .until(() -> value(running).equals("1"));
             asked.cancel(true);
             Awaitility.await("the query is cancelled")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .until(() -> value(running).equals("0"));
         }
     }
@@ -110,7 +109,7 @@ class SqlIT {
         assertEquals(
                 413, dev.api().post(path, "{\"query\":\"" + endless + "\"}").status());
         Awaitility.await("the query has ended")
-                .atMost(Duration.ofSeconds(30))
+                .atMost(Limits.HANG)
                 .until(() -> value(
                                 "SELECT count(*) AS v FROM pg_stat_activity WHERE query LIKE 'SELECT repeat%' AND state = 'active'")
                         .equals("0"));

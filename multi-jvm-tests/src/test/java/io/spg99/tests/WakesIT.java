@@ -71,7 +71,7 @@ class WakesIT {
 
     private void wakeAndStop() throws SQLException {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("sleeper"), dev.user(), dev.password())) {
-            assertTrue(connection.isValid(10));
+            assertTrue(connection.isValid(Limits.HANG_SECONDS));
         }
         api.stop("demo", "sleeper");
     }
@@ -96,10 +96,7 @@ class WakesIT {
 
     private static long kilobytes(Path directory) throws IOException {
         String said = Programs.run(
-                List.of("du", "-sk", directory.toString()),
-                Map.of("PATH", "/usr/bin:/bin"),
-                "",
-                Duration.ofSeconds(10));
+                List.of("du", "-sk", directory.toString()), Map.of("PATH", "/usr/bin:/bin"), "", Limits.HANG);
         return Long.parseLong(said.substring(0, said.indexOf('\t')));
     }
 }

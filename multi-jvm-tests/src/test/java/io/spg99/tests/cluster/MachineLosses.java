@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.tests.Limits;
 import io.spg99.tests.fault.Figures;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ClusterNodeProcess;
@@ -206,7 +207,7 @@ final class MachineLosses {
         Duration pause;
         try {
             Awaitility.await("one side goes on without the other: " + parting)
-                    .atMost(Duration.ofMinutes(1))
+                    .atMost(Limits.HANG)
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptions()
                     .untilAsserted(() -> assertEquals(allUpBut(alone), states(majority)));

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
@@ -125,10 +126,7 @@ class ConsoleIT {
         browser.click("dialog button", "Delete");
         browser.see("h1", "Databases");
         api.awaitDatabase(
-                "demo",
-                "shop",
-                Duration.ofSeconds(60),
-                json -> json.path("error").asText().equals("NotFound"));
+                "demo", "shop", Limits.HANG, json -> json.path("error").asText().equals("NotFound"));
         assertEquals(List.of(), browser.complaints());
     }
 
@@ -255,7 +253,7 @@ class ConsoleIT {
         String running =
                 "{\"query\":\"SELECT 1 FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(3600)' AND state = 'active'\"}";
         Awaitility.await("the query is cancelled")
-                .atMost(Duration.ofSeconds(30))
+                .atMost(Limits.HANG)
                 .until(() -> api.post("/v2/tenants/demo/dbs/editor/sql", running)
                         .body()
                         .path("rows")
@@ -278,7 +276,7 @@ class ConsoleIT {
         page("#/databases/demo/app/metrics");
         browser.see(".charts h2", "Processors");
         Awaitility.await("a chart is drawn")
-                .atMost(Duration.ofSeconds(60))
+                .atMost(Limits.HANG)
                 .until(() -> browser.run("return document.querySelectorAll('.plot canvas').length")
                                 .asInt()
                         == browser.run("return document.querySelectorAll('.plot').length")
@@ -306,26 +304,33 @@ class ConsoleIT {
                     () -> assertThrows(SQLException.class, () -> statement.execute("SELECT pg_sleep(600)")));
             browser.see(".statements code", "pg_sleep(600)");
             browser.click(".statements button", "Cancel");
-            assertEquals("57014", failure.get(60, TimeUnit.SECONDS).getSQLState());
+            assertEquals(
+                    "57014", failure.get(Limits.HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
         }
         browser.see(".running", "it is asleep");
         browser.see(".statistics code", "SELECT $1 + $2 AS answer");
         assertEquals(List.of(), browser.complaints());
     }
 
+    /** The page is open first: the database is awake for only three seconds, in which a page may not load. */
+    private void wakeOnOpenPage() {
+        page("#/databases/demo/app");
+        browser.see(".now .state", "Asleep");
+        api.post("/v2/tenants/demo/dbs/app/start", "");
+    }
+
     /** The open page asks again and again; none of that is use. */
     @Test
     void givenAnOpenPage_whenNobodyUsesTheDatabase_thenItFallsAsleepAndStaysSo() {
         login(api);
-        api.post("/v2/tenants/demo/dbs/app/start", "");
-        page("#/databases/demo/app");
+        wakeOnOpenPage();
         browser.see(".now .state", "Awake");
         browser.see(".now .state", "Asleep");
         JsonNode asleep = api.database("demo", "app");
         browser.run("performance.clearResourceTimings()");
         page("#/databases/demo/app/queries");
         Awaitility.await("the page to ask three times")
-                .atMost(Duration.ofSeconds(60))
+                .atMost(Limits.HANG)
                 .until(() -> browser.run(
                                         "return performance.getEntriesByType('resource')"
                                                 + ".filter(({ name }) => name.includes('/v2/tenants/demo/dbs/app/queries')).length")
@@ -340,8 +345,7 @@ class ConsoleIT {
     @LongRunning
     void givenTheConsoleOpenForTenMinutes_whenNobodyUsesTheDatabase_thenItSleepsAllTheTime() {
         login(api);
-        api.post("/v2/tenants/demo/dbs/app/start", "");
-        page("#/databases/demo/app");
+        wakeOnOpenPage();
         browser.see(".now .state", "Awake");
         browser.see(".now .state", "Asleep");
         JsonNode asleep = api.database("demo", "app");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
@@ -17,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -79,7 +79,7 @@ class ConsolePagesIT {
 
     private void page(String hash) {
         browser.run("location.hash = arguments[0]", hash);
-        Awaitility.await(hash).atMost(Duration.ofSeconds(60)).until(() -> !browser.shows("main .loading", ""));
+        Awaitility.await(hash).atMost(Limits.HANG).until(() -> !browser.shows("main .loading", ""));
     }
 
     @Test
@@ -133,7 +133,7 @@ class ConsolePagesIT {
             String jdbc = pasted("JDBC")
                     .replace("spg99-ca.crt", home.resolve("spg99-ca.crt").toString());
             try (Connection connection = DriverManager.getConnection(jdbc)) {
-                assertTrue(connection.isValid(10));
+                assertTrue(connection.isValid(Limits.HANG_SECONDS));
             }
             assertEquals("1", shell(home, psql + " -Atc 'SELECT 1'"));
             assertEquals("1", shell(home, pasted(".env") + "\npsql \"$DATABASE_URL\" -Atc 'SELECT 1'"));

@@ -9,6 +9,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ProcessSignal;
 import io.spg99.tests.process.Program;
@@ -41,8 +42,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Slow
 @ExtendWith(SharedPlatform.class)
 class DiskFaultsIT {
-
-    private static final Duration SOON = Duration.ofSeconds(30);
 
     private static final int CLIENTS = 4;
 
@@ -104,11 +103,11 @@ class DiskFaultsIT {
         }
         Awaitility.await("the sync fails")
                 .pollInterval(Duration.ofMillis(1))
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> !Files.exists(order));
         int acknowledged = ledger.acknowledged();
         Awaitility.await("it stops, and says why")
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> count(platform.log("sk2"), reason(synced)) > said);
         assertTrue(ledger.acknowledged() <= acknowledged + CLIENTS, "acknowledged without the quorum");
     }
@@ -164,7 +163,7 @@ class DiskFaultsIT {
                     () -> write(database), work -> Thread.ofPlatform().daemon().start(work));
             try {
                 Awaitility.await("it says that the disk is full")
-                        .atMost(SOON)
+                        .atMost(Limits.HANG)
                         .until(() -> Files.readAllLines(logs.resolve("spg99.log")).stream()
                                 .anyMatch(line -> line.contains("is opened anew later")
                                         && line.contains("No space left on device")));
@@ -181,7 +180,7 @@ class DiskFaultsIT {
             } finally {
                 full.end();
             }
-            load.get(60, TimeUnit.SECONDS);
+            load.get(Limits.HANG_SECONDS, TimeUnit.SECONDS);
             ledger.awaitProgress(50);
             platform.start("sk2");
             database.awaitAllFollow();
@@ -293,7 +292,7 @@ class DiskFaultsIT {
             assertFalse(opened.isAfter(entry.getValue()), "opened=" + opened + " damaged=" + entry.getValue());
         }
         Awaitility.await("a clear error")
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> Pattern.compile(damagedControl.timeline()
                                 + " safekeeper=sk3\\S* failed, is opened anew later: control file damaged")
                         .matcher(platform.log("sk3"))

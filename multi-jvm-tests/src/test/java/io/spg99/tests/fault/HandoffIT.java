@@ -11,6 +11,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.EventFollower;
 import io.spg99.tests.process.PostgresProcesses;
@@ -77,7 +78,9 @@ class HandoffIT {
                 }
             }
             execute(session, "NOTIFY news");
-            assertTrue(session.unwrap(PGConnection.class).getNotifications(5000).length > 0, "still listening");
+            assertTrue(
+                    session.unwrap(PGConnection.class).getNotifications(Limits.HANG_SECONDS * 1000).length > 0,
+                    "still listening");
             ledger.stop();
             ledger.verify();
             assertEquals(Map.of(), ledger.failures());
@@ -116,9 +119,8 @@ class HandoffIT {
             }
             System.out.println("[figures] handoffs under pgbench: " + handoffs);
             assertTrue(handoffs >= 20, "handoffs=" + handoffs);
-            Duration soon = Duration.ofSeconds(10);
-            long counted = Long.parseLong(output.awaitValue("transactions actually processed: ", '\n', soon));
-            assertEquals("0 (0.000%)", output.awaitValue("number of failed transactions: ", '\n', soon));
+            long counted = Long.parseLong(output.awaitValue("transactions actually processed: ", '\n', Limits.HANG));
+            assertEquals("0 (0.000%)", output.awaitValue("number of failed transactions: ", '\n', Limits.HANG));
             assertEquals(counted, database.number("SELECT count(*) FROM pgbench_history"));
             long sum = database.number("SELECT sum(delta) FROM pgbench_history");
             assertEquals(sum, database.number("SELECT sum(abalance) FROM pgbench_accounts"));
@@ -148,7 +150,7 @@ class HandoffIT {
     /** All of them to the end, their states in order. */
     private static void awaitHandoffs(EventFollower events, TestDatabase database, int count) {
         Awaitility.await("the events of " + count + " handoffs")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Limits.HANG)
                 .until(() -> events.steps(database.id(), "scale_state").stream()
                                 .filter(step -> step.from().equals("COOLDOWN"))
                                 .count()
@@ -255,7 +257,7 @@ class HandoffIT {
             ledger.stop();
             ledger.verify();
             Awaitility.await("one writer")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .untilAsserted(() ->
                             assertEquals(1, postmasters(platform, database).size()));
         }
@@ -304,7 +306,7 @@ class HandoffIT {
 
     private static long awaitCandidate(Platform platform, TestDatabase database, long writer) {
         return Awaitility.await("a candidate")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(10))
                 .until(
                         () -> postmasters(platform, database).stream()
@@ -377,7 +379,7 @@ class HandoffIT {
             ledger.stop();
             database.stop();
             Awaitility.await("a snapshot beyond the handoff")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .until(() -> {
                         String end = database.describe().path("snapshot_lsn").asText("");
                         return !end.isEmpty() && Lsn.parse(end).isAfter(first);
@@ -401,7 +403,7 @@ class HandoffIT {
         database.awaitScaleState("PREPARING");
         database.stop();
         Awaitility.await("no process is left")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Limits.HANG)
                 .until(() -> postmasters(platform, database).isEmpty());
         assertEquals(1, database.number("SELECT 1"));
         assertEquals("L3", database.describe().path("current_profile").asText());

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.WriterAgent;
@@ -35,8 +36,6 @@ class ObjectStorageAwayIT {
 
     /** Rows of one transaction, some 4 MB of WAL. */
     private static final int BATCH = 15_000;
-
-    private static final Duration SOON = Duration.ofSeconds(60);
 
     /** Transaction after transaction, until it is told to stop. */
     private record Load(DevProcess dev, AtomicInteger batches, AtomicBoolean over) {
@@ -108,12 +107,12 @@ class ObjectStorageAwayIT {
                 ledger.awaitProgress(50);
                 CompletableFuture<Void> loading = load.start(WriterAgent.ofDemo(dev));
                 Awaitility.await("commits wait, for a reason that is shown")
-                        .atMost(SOON)
+                        .atMost(Limits.HANG)
                         .until(() -> commitsWait(dev) || loading.isCompletedExceptionally());
                 int acknowledged = ledger.acknowledged();
                 Awaitility.await("none is acknowledged")
                         .during(Duration.ofSeconds(2))
-                        .atMost(Duration.ofSeconds(3))
+                        .atMost(Limits.HANG)
                         .until(() -> ledger.acknowledged() <= acknowledged + CLIENTS && commitsWait(dev));
                 for (String safekeeper : Platform.SAFEKEEPERS) {
                     long held = bytes(data.resolve("safekeepers")
@@ -127,8 +126,8 @@ class ObjectStorageAwayIT {
                 Files.delete(objects);
                 Files.move(away, objects);
                 ledger.awaitProgress(100);
-                loading.get(SOON.toSeconds(), TimeUnit.SECONDS);
-                Awaitility.await("the reason is gone").atMost(SOON).until(() -> !commitsWait(dev));
+                loading.get(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+                Awaitility.await("the reason is gone").atMost(Limits.HANG).until(() -> !commitsWait(dev));
                 ledger.stop();
                 ledger.verify();
             }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -30,8 +30,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Slow
 @ExtendWith(SharedPlatform.class)
 class OtherNodeIT {
-
-    private static final Duration SOON = Duration.ofSeconds(20);
 
     private final Platform platform;
     private final Path other;
@@ -57,7 +55,7 @@ class OtherNodeIT {
     /** What a database that has left a node left there. */
     private void awaitNothing(Path directory, TestDatabase database) {
         Awaitility.await("nothing of the database is left below " + directory)
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> PostgresProcesses.ofDatabase(directory, database.id())
                                 .isEmpty()
                         && !Files.exists(
@@ -89,7 +87,7 @@ class OtherNodeIT {
             assertTrue(runsHere(database));
             ledger.awaitProgress(100);
             Awaitility.await("its servers end with it")
-                    .atMost(SOON)
+                    .atMost(Limits.HANG)
                     .until(() -> PostgresProcesses.workingBelow(other).isEmpty());
             ledger.stop();
             ledger.verify();
@@ -209,6 +207,8 @@ class OtherNodeIT {
         } finally {
             ProcessSignal.CONT.send(node.pid());
         }
-        Awaitility.await("the node ends what nobody owns any more").atMost(SOON).until(() -> !runsThere(database));
+        Awaitility.await("the node ends what nobody owns any more")
+                .atMost(Limits.HANG)
+                .until(() -> !runsThere(database));
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
 import io.spg99.tests.process.SafekeeperProcess;
@@ -62,7 +63,7 @@ final class Platform implements AutoCloseable {
         try {
             Process launched = platform.launchDev();
             Awaitility.await("certificate authority")
-                    .atMost(Duration.ofSeconds(30))
+                    .atMost(Limits.HANG)
                     .until(() -> Files.exists(platform.data.resolve("pki").resolve("ca.crt")));
             platform.startSafekeepers();
             platform.dev = DevProcess.ready(launched, platform.data);
@@ -129,7 +130,7 @@ final class Platform implements AutoCloseable {
     /** Waits until {@code dev} has said, after the first {@code from} characters of its log, that it knows of another node. */
     void awaitGenerationNode(int from) {
         Awaitility.await("another node")
-                .atMost(Duration.ofSeconds(30))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> log().indexOf("nodes with generations, this one included: 2", from) >= 0);
     }
@@ -202,7 +203,7 @@ final class Platform implements AutoCloseable {
     /** Before that, one whose disk is lost would wait for what may have been on it. */
     void awaitWholeSafekeepers() {
         Awaitility.await("all Safekeepers have everything")
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Limits.HANG)
                 .until(() -> dev().api().safekeepers().equals("3 of 3 Safekeepers reachable"));
     }
 

@@ -10,6 +10,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LiveTree;
@@ -61,8 +62,8 @@ class ProgramKilledIT {
     /** The name of a copy of an image, or of a Safekeeper's segment to come. */
     private static final String SPARE = "spare-.*|[0-9]+-.*";
 
+    /** A promise of the product. */
     private static final Duration ORPHAN_LIMIT = Duration.ofSeconds(5);
-    private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
 
     private final Random random = new Random(SEED);
 
@@ -174,18 +175,19 @@ class ProgramKilledIT {
         go.countDown();
         long begin = System.nanoTime();
         Awaitility.await("moment to kill")
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> Platform.millisSince(begin) >= after);
         List<ProcessHandle> all = dev.process().toHandle().descendants().toList();
         ProcessSignal.KILL.send(dev.process().pid());
-        assertTrue(dev.process().waitFor(5, TimeUnit.SECONDS));
+        assertTrue(dev.process().waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS));
         inTheMiddle.merge("create", databases.get(0).created ? 0 : 1, Integer::sum);
         inTheMiddle.merge("boot", databases.get(1).acknowledged.size() > 3 ? 0 : 1, Integer::sum);
         inTheMiddle.merge("stop", databases.get(3).stopped ? 0 : 1, Integer::sum);
         inTheMiddle.merge("delete", databases.get(4).deleted ? 0 : 1, Integer::sum);
         assertNoOrphans(all, context + " after=" + after + " ms");
         for (Thread client : clients) {
-            client.join(Duration.ofSeconds(70));
+            assertTrue(client.join(Limits.HANG), "a client hangs: " + context);
         }
     }
 
@@ -194,7 +196,7 @@ class ProgramKilledIT {
         Process starting = DevProcess.launch(data);
         int after = random.nextInt(4000);
         long begin = System.nanoTime();
-        Awaitility.await("moment to kill").until(() -> Platform.millisSince(begin) >= after);
+        Awaitility.await("moment to kill").atMost(Limits.HANG).until(() -> Platform.millisSince(begin) >= after);
         List<ProcessHandle> all = starting.toHandle().descendants().toList();
         starting.destroyForcibly().waitFor();
         assertNoOrphans(all, "while it started, after=" + after + " ms");
@@ -289,7 +291,7 @@ class ProgramKilledIT {
         Set<String> settled = Set.of("stopped", "ready");
         ApiClient.Answer[] last = new ApiClient.Answer[1];
         Awaitility.await("right state of " + database.name)
-                .atMost(SETTLE_LIMIT)
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
                     last[0] = dev.api().get(path(database));
@@ -320,13 +322,13 @@ class ProgramKilledIT {
         databases.stream().filter(database -> database.created).forEach(this::delete);
         for (Known database : databases) {
             Awaitility.await("deletion of " + database.name)
-                    .atMost(SETTLE_LIMIT)
+                    .atMost(Limits.HANG)
                     .until(() -> dev.api().get(path(database)).status() == 404);
         }
     }
 
     private void assertNothingLeft(Set<String> clean) throws IOException {
-        Awaitility.await("directories as before").atMost(SETTLE_LIMIT).untilAsserted(() -> {
+        Awaitility.await("directories as before").atMost(Limits.HANG).untilAsserted(() -> {
             Set<String> now = files();
             Set<String> leaked = new TreeSet<>(now);
             leaked.removeAll(clean);

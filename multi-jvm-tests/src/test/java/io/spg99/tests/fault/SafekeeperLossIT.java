@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ProcessSignal;
 import java.io.IOException;
@@ -101,9 +102,7 @@ class SafekeeperLossIT {
             long program = platform.dev().process().pid();
             ProcessSignal.STOP.send(program);
             try {
-                Awaitility.await("it is excluded")
-                        .atMost(Duration.ofSeconds(30))
-                        .until(() -> exclusions(platform) > before);
+                Awaitility.await("it is excluded").atMost(Limits.HANG).until(() -> exclusions(platform) > before);
             } finally {
                 ProcessSignal.CONT.send(program);
             }

@@ -3,6 +3,7 @@ package io.spg99.tests.fault;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.Program;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -96,7 +97,7 @@ public final class SmallDisk {
     /** Writes a file until the disk is full, and keeps it full. */
     static Filler fill(Path file) throws InterruptedException {
         Filler filler = new Filler(file);
-        assertTrue(filler.full.await(30, TimeUnit.SECONDS), "the disk is not full");
+        assertTrue(filler.full.await(Limits.HANG_SECONDS, TimeUnit.SECONDS), "the disk is not full");
         return filler;
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.tests.fault;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.WriterAgent;
@@ -75,7 +76,7 @@ record TestDatabase(
                 .awaitDatabase(
                         tenant,
                         name,
-                        Duration.ofSeconds(60),
+                        Limits.HANG,
                         json -> json.path("generation").asLong() > generation
                                 && json.path("state").asText().equals("ready"));
     }
@@ -95,7 +96,7 @@ record TestDatabase(
 
     /** Waits until three Safekeepers have what the writer had written a moment ago. */
     void awaitAllFollow() throws Exception {
-        awaitAllFollow(Duration.ofSeconds(60));
+        awaitAllFollow(Limits.HANG);
     }
 
     void awaitAllFollow(Duration limit) throws Exception {
@@ -114,7 +115,7 @@ record TestDatabase(
         WriterAgent agent = agent();
         long written = agent.number("SELECT pg_current_wal_lsn() - '0/0'");
         Awaitility.await(safekeeper + " follows")
-                .atMost(Duration.ofSeconds(60))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> agent.number("SELECT count(*) FROM pg_stat_replication WHERE application_name = '"
                                 + safekeeper + "' AND flush_lsn - '0/0' >= " + written)
@@ -150,7 +151,7 @@ record TestDatabase(
     }
 
     JsonNode await(Predicate<JsonNode> wanted) {
-        return platform.dev().api().awaitDatabase(tenant, name, Duration.ofSeconds(60), wanted);
+        return platform.dev().api().awaitDatabase(tenant, name, Limits.HANG, wanted);
     }
 
     /** In order. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class WaitingCommitIT {
 
     private static final Duration WHILE = Duration.ofMillis(500);
-    private static final Duration SOON = Duration.ofSeconds(30);
 
     private static final String WAITING = "FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE 'INSERT%'";
 
@@ -89,19 +89,21 @@ class WaitingCommitIT {
 
     private void awaitWaiting() {
         Awaitility.await("the commit waits for the quorum")
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> ask("SELECT count(*) " + WAITING) == 1);
     }
 
     private void assertInvisible() {
         Awaitility.await("the row stays invisible without the quorum")
                 .during(WHILE)
-                .atMost(SOON)
+                .atMost(Limits.HANG)
                 .until(() -> ask("SELECT count(*) FROM waiting") == 0);
     }
 
     private void assertVisibleSoon() {
-        Awaitility.await("the row is visible").atMost(SOON).until(() -> ask("SELECT count(*) FROM waiting") == 1);
+        Awaitility.await("the row is visible")
+                .atMost(Limits.HANG)
+                .until(() -> ask("SELECT count(*) FROM waiting") == 1);
     }
 
     @Test
@@ -116,7 +118,7 @@ class WaitingCommitIT {
             assertInvisible();
             assertTrue(!answer.isDone(), "answered without the quorum");
             regainQuorum();
-            assertNull(answer.get(SOON.toSeconds(), TimeUnit.SECONDS));
+            assertNull(answer.get(Limits.HANG_SECONDS, TimeUnit.SECONDS));
             assertVisibleSoon();
         }
     }
@@ -133,7 +135,7 @@ class WaitingCommitIT {
 
             assertInvisible();
             regainQuorum();
-            assertEquals("08007", answer.get(SOON.toSeconds(), TimeUnit.SECONDS));
+            assertEquals("08007", answer.get(Limits.HANG_SECONDS, TimeUnit.SECONDS));
             assertVisibleSoon();
         }
     }
@@ -148,7 +150,7 @@ class WaitingCommitIT {
             // Cuts the socket under the statement.
             client.abort(Runnable::run);
 
-            assertTrue(answer.get(SOON.toSeconds(), TimeUnit.SECONDS) != null, "acknowledged without the quorum");
+            assertTrue(answer.get(Limits.HANG_SECONDS, TimeUnit.SECONDS) != null, "acknowledged without the quorum");
             assertInvisible();
             regainQuorum();
             assertVisibleSoon();
@@ -165,7 +167,7 @@ class WaitingCommitIT {
 
             assertTrue(ProcessHandle.of(database.postmaster()).orElseThrow().destroyForcibly());
 
-            assertEquals("08007", answer.get(SOON.toSeconds(), TimeUnit.SECONDS));
+            assertEquals("08007", answer.get(Limits.HANG_SECONDS, TimeUnit.SECONDS));
             regainQuorum();
             database.number("SELECT 1");
             assertTrue(database.generation() > generation);

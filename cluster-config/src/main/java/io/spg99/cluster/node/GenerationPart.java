@@ -32,7 +32,7 @@ final class GenerationPart implements PartNode.Part {
 
     private static final Duration REMOVE_LIMIT = Duration.ofSeconds(5);
 
-    private final ExecutorService blocking = Node.blockingThreads();
+    private final ExecutorService blocking = NodeResources.blockingThreads();
 
     /** Closed in this order. */
     private final List<AutoCloseable> resources = new ArrayList<>();
@@ -97,6 +97,6 @@ final class GenerationPart implements PartNode.Part {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Groundwork.closeAll(resources);
+        NodeResources.closeAll(resources);
     }
 }

@@ -90,11 +90,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -157,11 +154,6 @@ public final class Node {
     /** Gateways that one database keeps track of; a cluster has a few. */
     private static final int MAX_GATEWAYS = 1000;
 
-    /** Blocking steps of starting and stopping computes: mostly copying and waiting. */
-    private static final int BLOCKING_THREADS = 32;
-
-    private static final int BLOCKING_QUEUE = 10_000;
-
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     /** Where journal and catalog are. */
@@ -170,7 +162,7 @@ public final class Node {
     /** Empty on nodes that have nothing to do with databases. */
     private final Optional<SystemWriter> writer;
 
-    private final Groundwork ground;
+    private final NodeResources resources;
     private final PrometheusMeterRegistry meters;
     private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
     private final StoreReports stores;
@@ -198,21 +190,21 @@ public final class Node {
 
     private Node(
             NodeSettings settings,
-            Groundwork ground,
+            NodeResources resources,
             ActorSystem<Void> system,
             JournalAddress journal,
             Optional<SystemWriter> writer,
             LastingGateway ownGateway) {
         this.settings = settings;
         this.ownGateway = ownGateway;
-        this.ground = ground;
-        this.meters = ground.meters();
+        this.resources = resources;
+        this.meters = resources.meters();
         this.stores = new StoreReports(meters);
-        this.blocking = ground.blocking();
+        this.blocking = resources.blocking();
         this.system = system;
         this.journal = journal;
         this.writer = writer;
-        writer.ifPresent(ground::add);
+        writer.ifPresent(resources::add);
         org.apache.pekko.cluster.Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -241,8 +233,8 @@ public final class Node {
         Optional<JournalAddress> named = JournalAddress.named(common);
         JournalAddress journal =
                 named.orElseGet(() -> writer.map(SystemWriter::address).orElse(JournalAddress.NONE));
-        Groundwork ground = new Groundwork(settings, common, pki, binaries, user);
-        Node node = new Node(settings, ground, join(settings, common, journal, ground), journal, writer, gateway);
+        NodeResources resources = new NodeResources(settings, common, pki, binaries, user);
+        Node node = new Node(settings, resources, join(settings, common, journal, resources), journal, writer, gateway);
         try {
             node.startParts(pki, binaries, named.isEmpty(), earlier, waiting);
             return node;
@@ -253,11 +245,11 @@ public final class Node {
     }
 
     private static ActorSystem<Void> join(
-            NodeSettings settings, Config common, JournalAddress journal, Groundwork ground) {
+            NodeSettings settings, Config common, JournalAddress journal, NodeResources resources) {
         try {
             return Membership.begin(settings.member(), Behaviors.empty(), common, config(settings, journal));
         } catch (RuntimeException e) {
-            ground.close();
+            resources.close();
             throw e;
         }
     }
@@ -300,10 +292,10 @@ public final class Node {
             startSafekeepers(pki);
         }
         if (settings.has(Role.PAGESERVER)) {
-            startPageserver(pki, ground.storage());
+            startPageserver(pki, resources.storage());
         }
         Optional<DatabaseServices> services =
-                settings.has(Role.COMPUTE) ? Optional.of(computeServices(ground.storage())) : Optional.empty();
+                settings.has(Role.COMPUTE) ? Optional.of(computeServices(resources.storage())) : Optional.empty();
         if (settings.has(Role.CONTROL) && settings.member().tls().isPresent()) {
             startEarlyApi(pki);
         }
@@ -316,7 +308,7 @@ public final class Node {
                 writer.orElseThrow()
                         .follow(
                                 system,
-                                services.map(own -> startSystemDatabase(own, ground.storage()))
+                                services.map(own -> startSystemDatabase(own, resources.storage()))
                                         .orElseGet(() -> SystemDatabase.proxy(system)));
                 awaitSystemDatabase(waiting);
             }
@@ -383,7 +375,7 @@ public final class Node {
         }
     }
 
-    private ActorRef<Database.Command> startSystemDatabase(DatabaseServices services, Groundwork.Storage storage) {
+    private ActorRef<Database.Command> startSystemDatabase(DatabaseServices services, NodeResources.Storage storage) {
         return SystemDatabase.start(
                 system,
                 services,
@@ -499,11 +491,11 @@ public final class Node {
                         : MasterKey.none(random),
                 random,
                 Clock.systemUTC());
-        ground.add(catalog);
+        resources.add(catalog);
         return catalog;
     }
 
-    private void startPageserver(Identities pki, Groundwork.Storage storage) throws IOException {
+    private void startPageserver(Identities pki, NodeResources.Storage storage) throws IOException {
         PageserverSettings pageserver = PageserverSettings.defaults()
                 .withWalForSnapshot(system.settings().config().getBytes("spg99.pageserver.wal-for-snapshot"))
                 .withRedoDeadline(system.settings().config().getDuration("spg99.pageserver.redo-deadline"))
@@ -521,7 +513,7 @@ public final class Node {
         system.systemActorOf(Pageserver.create(pageserver, worker, Clock.systemUTC()), "pageserver", Props.empty());
     }
 
-    private DatabaseServices computeServices(Groundwork.Storage storage) {
+    private DatabaseServices computeServices(NodeResources.Storage storage) {
         Config config = system.settings().config();
         Map<Profile, io.spg99.compute.generation.Profile> profiles = Arrays.stream(Profile.values())
                 .collect(Collectors.toMap(
@@ -822,7 +814,7 @@ public final class Node {
         quietly(
                 "resources",
                 CompletableFuture.runAsync(
-                        ground::close,
+                        resources::close,
                         closing -> Thread.ofPlatform().daemon().name("closing").start(closing)),
                 deadline);
     }
@@ -838,21 +830,5 @@ public final class Node {
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("did not stop in order: part={} reason={}", part, e.toString());
         }
-    }
-
-    static ExecutorService blockingThreads() {
-        AtomicInteger number = new AtomicInteger();
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                BLOCKING_THREADS,
-                BLOCKING_THREADS,
-                30,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(BLOCKING_QUEUE),
-                task -> Thread.ofPlatform()
-                        .daemon()
-                        .name("blocking-" + number.incrementAndGet())
-                        .unstarted(task));
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
     }
 }

@@ -18,21 +18,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node's parts stand on and what needs no cluster: made while the ActorSystem starts, so that the first PostgreSQL server waits
- * already when there is a database for it.
+ * The resources that a node's roles share and that need no cluster: threads, metrics, object storage and PostgreSQL's
+ * files. They are opened while the ActorSystem starts, so that a PostgreSQL server is already waiting when the first
+ * database needs one.
  */
-final class Groundwork implements AutoCloseable {
+final class NodeResources implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Groundwork.class);
+    /** The name is part of each log line, so it does not follow the name of the class. */
+    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.node.Groundwork");
+
+    /** These threads start and stop computes, which is mostly copying and waiting. */
+    private static final int BLOCKING_THREADS = 32;
+
+    private static final int BLOCKING_QUEUE = 10_000;
 
     /**
-     * What computes and the Pageserver of one node share.
+     * The storage that the computes and the Pageserver of one node share.
      *
-     * @param compute with role compute
+     * @param compute present if the node has the compute role
      */
     record Storage(
             PostgresBinaries binaries,
@@ -42,19 +53,19 @@ final class Groundwork implements AutoCloseable {
             Optional<ComputeNode> compute) {}
 
     private final PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final ExecutorService blocking = Node.blockingThreads();
+    private final ExecutorService blocking = blockingThreads();
 
-    /** What {@link #close} closes, in this order. */
+    /** {@link #close} closes these in this order. */
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
 
     private final CompletableFuture<Storage> storage;
 
     /**
-     * Begins to make the storage; a node without the roles for it has none.
+     * Opens the storage in the background. Only a node with the compute or Pageserver role has storage.
      *
      * @param binaries PostgreSQL's programs, once they are unpacked
      */
-    Groundwork(
+    NodeResources(
             NodeSettings settings,
             Config config,
             Identities pki,
@@ -71,7 +82,7 @@ final class Groundwork implements AutoCloseable {
         }
     }
 
-    /** @param compute as which PostgreSQL servers are known, if there are any here */
+    /** @param compute the TLS identity of this node's PostgreSQL servers, if it runs any */
     private Storage open(
             NodeSettings settings,
             Config config,
@@ -91,7 +102,7 @@ final class Groundwork implements AutoCloseable {
         if (compute.isEmpty()) {
             return new Storage(binaries, user, objects, images, Optional.empty());
         }
-        // Made while the rest starts: the first database would wait for it.
+        // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
         ComputeNode node = Computes.open(
                 config,
@@ -113,16 +124,16 @@ final class Groundwork implements AutoCloseable {
         try {
             return images.ensure();
         } catch (IOException e) {
-            // Whoever needs it tries again and reports the failure where it matters.
+            // The next caller that needs the image tries again, and reports the failure to its own caller.
             LOG.warn("the base image could not be made: {}", e.getMessage());
             throw new CompletionException(e);
         }
     }
 
     /**
-     * Waits until it is made.
+     * Waits until the storage is open.
      *
-     * @throws CompletionException if it cannot be
+     * @throws CompletionException if it cannot be opened
      */
     Storage storage() {
         return storage.join();
@@ -132,17 +143,17 @@ final class Groundwork implements AutoCloseable {
         return meters;
     }
 
-    /** For what blocks. */
+    /** The threads for work that blocks. */
     ExecutorService blocking() {
         return blocking;
     }
 
-    /** It is closed after what is there already. */
+    /** Registers a resource, which is closed after those that were registered before it. */
     void add(AutoCloseable resource) {
         resources.add(resource);
     }
 
-    /** Blocks until what is still being made is there to be closed. */
+    /** Waits for storage that is still being opened, so that it is closed too. */
     @Override
     public void close() {
         storage.handle((made, failure) -> made).join();
@@ -158,5 +169,21 @@ final class Groundwork implements AutoCloseable {
                 LOG.warn("could not be closed: {}", resource, e);
             }
         }
+    }
+
+    static ExecutorService blockingThreads() {
+        AtomicInteger number = new AtomicInteger();
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                BLOCKING_THREADS,
+                BLOCKING_THREADS,
+                30,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(BLOCKING_QUEUE),
+                task -> Thread.ofPlatform()
+                        .daemon()
+                        .name("blocking-" + number.incrementAndGet())
+                        .unstarted(task));
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 }

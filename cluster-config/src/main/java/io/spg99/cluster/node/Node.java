@@ -49,23 +49,13 @@ import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Profile;
-import io.spg99.nodes.pageserver.Pageserver;
-import io.spg99.nodes.pageserver.PageserverSettings;
-import io.spg99.nodes.pageserver.RedoWorker;
-import io.spg99.nodes.safekeeper.Safekeeper;
-import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
-import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
-import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.replication.IdentitySocketFactory;
-import io.spg99.storage.replication.PgReplicationConnection;
-import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
-import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -81,13 +71,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -108,7 +95,6 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -139,7 +125,6 @@ public final class Node {
     private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
 
     private static final Duration LEASE_TTL = Duration.ofSeconds(15);
-    private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(5);
 
     /** For the end of a redo worker that is at work on what is being deleted. */
     private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
@@ -164,16 +149,11 @@ public final class Node {
 
     private final NodeResources resources;
     private final PrometheusMeterRegistry meters;
-    private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
-    private final StoreReports stores;
-    private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
+    private final NodeContext context;
+    private final StorageDiscovery discovery;
+    private final SafekeeperRole safekeepers;
+    private final NodeHealth health;
     private final ExecutorService blocking;
-
-    /** Completes when two Safekeepers have been reachable. */
-    private final CompletableFuture<Void> quorum = new CompletableFuture<>();
-
-    /** This node's own Safekeepers, until they follow the writers that the others do. */
-    private final Set<SafekeeperId> catchingUp = ConcurrentHashMap.newKeySet();
 
     private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
 
@@ -183,25 +163,22 @@ public final class Node {
     private final LastingGateway ownGateway;
     private volatile @Nullable GatewayServer gateway;
     private @Nullable ApiPort api;
-    private volatile boolean catalogAnswers;
 
     /** With role control, once it has started. */
     private @Nullable Catalog catalog;
 
     private Node(
-            NodeSettings settings,
-            NodeResources resources,
-            ActorSystem<Void> system,
-            JournalAddress journal,
-            Optional<SystemWriter> writer,
-            LastingGateway ownGateway) {
-        this.settings = settings;
+            NodeContext context, JournalAddress journal, Optional<SystemWriter> writer, LastingGateway ownGateway) {
+        this.context = context;
+        this.settings = context.settings();
+        this.system = context.system();
+        this.resources = context.resources();
         this.ownGateway = ownGateway;
-        this.resources = resources;
         this.meters = resources.meters();
-        this.stores = new StoreReports(meters);
         this.blocking = resources.blocking();
-        this.system = system;
+        this.discovery = new StorageDiscovery(context);
+        this.safekeepers = new SafekeeperRole(context);
+        this.health = new NodeHealth(context, discovery, safekeepers);
         this.journal = journal;
         this.writer = writer;
         writer.ifPresent(resources::add);
@@ -234,7 +211,8 @@ public final class Node {
         JournalAddress journal =
                 named.orElseGet(() -> writer.map(SystemWriter::address).orElse(JournalAddress.NONE));
         NodeResources resources = new NodeResources(settings, common, pki, binaries, user);
-        Node node = new Node(settings, resources, join(settings, common, journal, resources), journal, writer, gateway);
+        ActorSystem<Void> system = join(settings, common, journal, resources);
+        Node node = new Node(new NodeContext(settings, pki, system, resources), journal, writer, gateway);
         try {
             node.startParts(pki, binaries, named.isEmpty(), earlier, waiting);
             return node;
@@ -282,17 +260,15 @@ public final class Node {
         if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         }
-        system.systemActorOf(safekeepers.follow(this::onSafekeepers), "safekeeper-directory", Props.empty());
-        system.systemActorOf(stores.follow(), "safekeeper-reports", Props.empty());
-        system.systemActorOf(pageservers.follow(), "pageserver-directory", Props.empty());
+        discovery.start();
         if (settings.member().tls().isPresent()) {
             keepCertificates(pki);
         }
         if (settings.has(Role.SAFEKEEPER)) {
-            startSafekeepers(pki);
+            safekeepers.start();
         }
         if (settings.has(Role.PAGESERVER)) {
-            startPageserver(pki, resources.storage());
+            PageserverRole.start(context);
         }
         Optional<DatabaseServices> services =
                 settings.has(Role.COMPUTE) ? Optional.of(computeServices(resources.storage())) : Optional.empty();
@@ -383,15 +359,15 @@ public final class Node {
                         new SystemTimeline(storage.objects(), settings.secrets().systemTimeline()),
                         timeline -> new Base(
                                 storage.images().ensure(), storage.images().newBase(timeline)),
-                        safekeepers,
-                        quorum,
+                        discovery.safekeepers(),
+                        discovery.quorum(),
                         blocking));
     }
 
     /** There is no limit: without it nothing can be done, and what it needs may be started by hand. */
     private void awaitSystemDatabase(Consumer<String> waiting) {
-        sayUnless(quorum, waiting, "Waiting for two of the three Safekeepers.");
-        await(quorum);
+        sayUnless(discovery.quorum(), waiting, "Waiting for two of the three Safekeepers.");
+        await(discovery.quorum());
         CompletableFuture<?> there = writer.orElseThrow().there().toCompletableFuture();
         sayUnless(there, waiting, "Waiting for the system database, which one of the nodes with role compute starts.");
         await(there);
@@ -462,26 +438,6 @@ public final class Node {
         });
     }
 
-    private void startSafekeepers(Identities pki) throws IOException {
-        TlsIdentity identity = pki.internal(TlsIdentity.SAFEKEEPER);
-        for (String word : settings.safekeepers()) {
-            SafekeeperId id = new SafekeeperId(word);
-            SafekeeperSettings safekeeper = new SafekeeperSettings(
-                    id,
-                    settings.data().resolve("safekeepers").resolve(word),
-                    settings.member().bind(),
-                    settings.doors().wal(),
-                    settings.member().host(),
-                    identity,
-                    PgReplicationConnection::open,
-                    system.settings().config().getBytes(SafekeeperSettings.MAX_WAL),
-                    system.settings().config().getBoolean(SafekeeperSettings.AT_ONCE));
-            catchingUp.add(id);
-            system.systemActorOf(
-                    Safekeeper.create(safekeeper, () -> catchingUp.remove(id)), "safekeeper-" + word, Props.empty());
-        }
-    }
-
     private Catalog openCatalog() throws SQLException {
         SecureRandom random = new SecureRandom();
         Catalog catalog = Catalog.open(
@@ -493,24 +449,6 @@ public final class Node {
                 Clock.systemUTC());
         resources.add(catalog);
         return catalog;
-    }
-
-    private void startPageserver(Identities pki, NodeResources.Storage storage) throws IOException {
-        PageserverSettings pageserver = PageserverSettings.defaults()
-                .withWalForSnapshot(system.settings().config().getBytes("spg99.pageserver.wal-for-snapshot"))
-                .withRedoDeadline(system.settings().config().getDuration("spg99.pageserver.redo-deadline"))
-                .withRetention(system.settings().config().getDuration("spg99.pageserver.retention"));
-        RedoWorker worker = RedoWorker.open(
-                storage.binaries(),
-                storage.user(),
-                new ImageFiles(storage.images()),
-                storage.objects(),
-                pki.internal(TlsIdentity.PAGESERVER),
-                ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native")),
-                settings.postgres().resolve("redo"),
-                pageserver,
-                Clock.systemUTC());
-        system.systemActorOf(Pageserver.create(pageserver, worker, Clock.systemUTC()), "pageserver", Props.empty());
     }
 
     private DatabaseServices computeServices(NodeResources.Storage storage) {
@@ -529,12 +467,12 @@ public final class Node {
                 system.systemActorOf(GenerationHost.create(here), "generation-host", Props.empty());
         system.systemActorOf(placement.follow(Optional.of(host)), "placement", Props.empty());
         return new DatabaseServices(
-                base -> WalQuorum.create(base, safekeepers, WalQuorumSettings.DEFAULT),
+                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
                 placement,
                 owner -> ConnectionPools.create(
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(storage.images(), storage.objects(), this::forgetTimeline, blocking),
-                pageservers,
+                discovery.pageservers(),
                 DatabaseCatalog.NONE,
                 new ColdStarts(new SimpleMeterRegistry()),
                 new HandoffMetrics(meters),
@@ -550,7 +488,8 @@ public final class Node {
 
     /** Best effort: without its Pageserver a timeline's objects are deleted all the same. */
     private CompletionStage<?> forgetTimeline(TimelineId timeline) {
-        return pageservers
+        return discovery
+                .pageservers()
                 .of(timeline)
                 .<CompletionStage<?>>map(pageserver -> AskPattern.<PageserverCommand, PageserverReply>ask(
                                 pageserver,
@@ -604,10 +543,7 @@ public final class Node {
                 .ensure("bootstrap", settings.secrets().apiKey())
                 .toCompletableFuture()
                 .join();
-        checkCatalog(catalog);
-        system.scheduler()
-                .scheduleWithFixedDelay(
-                        HEALTH_INTERVAL, HEALTH_INTERVAL, () -> checkCatalog(catalog), system.executionContext());
+        health.watch(catalog);
         startApi(
                 apiSettings(pki),
                 new ApiServices(
@@ -706,67 +642,22 @@ public final class Node {
                 .sorted();
     }
 
-    private void checkCatalog(Catalog catalog) {
-        catalog.ping().whenComplete((done, failure) -> catalogAnswers = failure == null);
-    }
-
-    /** For Prometheus. */
+    /** The node's metrics, in Prometheus' text format. */
     public String metrics() {
-        return meters.scrape();
+        return resources.meters().scrape();
     }
 
-    /** How each of its roles is. */
+    /** The health of each of the node's roles. */
     public SortedMap<String, Health.RoleHealth> health() {
-        boolean up = Cluster.get(system).selfMember().status().equals(MemberStatus.up());
-        String member = up ? "member of the cluster" : "not a member of the cluster yet";
-        SortedMap<String, Health.RoleHealth> roles = new TreeMap<>();
-        for (Role role : Role.values()) {
-            // The Safekeepers are everybody's, wherever they run.
-            if (!settings.has(role) && role != Role.SAFEKEEPER) {
-                continue;
-            }
-            roles.put(
-                    role.word(),
-                    switch (role) {
-                        case CONTROL ->
-                            new Health.RoleHealth(
-                                    true,
-                                    catalogAnswers,
-                                    catalogAnswers ? "the catalog answers" : "the catalog is silent");
-                        case COMPUTE, GATEWAY, PAGESERVER, GENERATION -> new Health.RoleHealth(true, up, member);
-                        case SAFEKEEPER -> {
-                            int reachable = safekeepers.reachable().size();
-                            yield new Health.RoleHealth(
-                                    true,
-                                    reachable >= SafekeeperId.QUORUM,
-                                    Stream.concat(
-                                                    Stream.of(reachable + " of " + SafekeeperId.ALL.size()
-                                                            + " Safekeepers reachable"),
-                                                    stores.news().stream())
-                                            .collect(Collectors.joining("; ")));
-                        }
-                    });
-        }
-        return roles;
+        return health.health();
     }
 
-    /** The same for whoever will end another node when this one is ready: its Safekeeper has to stand in for that one's. */
+    /**
+     * Like {@link #health}, for a supervisor that stops the next node as soon as this one is ready: this node's
+     * Safekeeper must be able to stand in for the one that will be stopped.
+     */
     public SortedMap<String, Health.RoleHealth> readiness() {
-        SortedMap<String, Health.RoleHealth> roles = health();
-        for (SafekeeperId id : catchingUp) {
-            roles.computeIfPresent(
-                    Role.SAFEKEEPER.word(),
-                    (role, all) -> new Health.RoleHealth(
-                            all.live(), false, all.detail() + "; " + id + " does not follow all writers yet"));
-        }
-        return roles;
-    }
-
-    private void onSafekeepers(Set<SafekeeperId> reachable) {
-        LOG.info("reachable safekeepers: {}", reachable);
-        if (reachable.size() >= SafekeeperId.QUORUM) {
-            quorum.complete(null);
-        }
+        return health.readiness();
     }
 
     /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has excluded this node. */

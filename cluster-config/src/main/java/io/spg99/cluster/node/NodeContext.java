@@ -1,0 +1,25 @@
+package io.spg99.cluster.node;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.pki.Identities;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+
+/**
+ * The objects that every role of one node works with.
+ *
+ * @param pki the node's certificates
+ */
+record NodeContext(NodeSettings settings, Identities pki, ActorSystem<Void> system, NodeResources resources) {
+
+    Config config() {
+        return system.settings().config();
+    }
+
+    /** Starts a top-level actor, which runs until the node stops. */
+    <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
+        return system.systemActorOf(behavior, name, Props.empty());
+    }
+}

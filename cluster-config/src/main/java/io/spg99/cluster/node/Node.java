@@ -2,42 +2,20 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.spg99.cluster.journal.JournalSchema;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.SystemDatabase;
-import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.SystemWriter;
-import io.spg99.compute.generation.ComputeGeneration;
-import io.spg99.compute.generation.ComputeNode;
-import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationHost;
-import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Placement;
-import io.spg99.gateway.pool.ConnectionPools;
-import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.gateway.server.GatewayServer;
 import io.spg99.gateway.server.GatewaySettings;
-import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
-import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
-import io.spg99.lifecycle.database.ColdStarts;
-import io.spg99.lifecycle.database.Database;
-import io.spg99.lifecycle.database.DatabaseCatalog;
-import io.spg99.lifecycle.database.DatabaseServices;
-import io.spg99.lifecycle.database.DatabaseTimings;
-import io.spg99.lifecycle.database.HandoffMetrics;
-import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.http.ApiPort;
 import io.spg99.lifecycle.http.ApiServices;
@@ -45,28 +23,17 @@ import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.HttpApi;
-import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
-import io.spg99.lifecycle.model.Base;
-import io.spg99.lifecycle.model.Profile;
-import io.spg99.storage.pageserver.PageserverCommand;
-import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.quorum.WalQuorum;
-import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.SecureRandom;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -79,20 +46,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -108,9 +69,6 @@ public final class Node {
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    /** After which somebody who waits wants to know why. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
-
     /** For clients to be sent away, of which those that do not go are cut. */
     private static final Duration GATEWAY_STOP_LIMIT = Duration.ofSeconds(1);
 
@@ -124,11 +82,6 @@ public final class Node {
     /** When a start fails. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
 
-    private static final Duration LEASE_TTL = Duration.ofSeconds(15);
-
-    /** For the end of a redo worker that is at work on what is being deleted. */
-    private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
-
     private static final Duration TIDY_INTERVAL = Duration.ofMinutes(1);
 
     /** Phase of a stop in which the databases have ended, but not the one with the catalog. */
@@ -136,17 +89,9 @@ public final class Node {
 
     private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
 
-    /** Gateways that one database keeps track of; a cluster has a few. */
-    private static final int MAX_GATEWAYS = 1000;
-
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
-    /** Where journal and catalog are. */
-    private final JournalAddress journal;
-
-    /** Empty on nodes that have nothing to do with databases. */
-    private final Optional<SystemWriter> writer;
-
+    private final NodeJournal journal;
     private final NodeResources resources;
     private final PrometheusMeterRegistry meters;
     private final NodeContext context;
@@ -167,8 +112,7 @@ public final class Node {
     /** With role control, once it has started. */
     private @Nullable Catalog catalog;
 
-    private Node(
-            NodeContext context, JournalAddress journal, Optional<SystemWriter> writer, LastingGateway ownGateway) {
+    private Node(NodeContext context, NodeJournal journal, LastingGateway ownGateway) {
         this.context = context;
         this.settings = context.settings();
         this.system = context.system();
@@ -180,8 +124,6 @@ public final class Node {
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers);
         this.journal = journal;
-        this.writer = writer;
-        writer.ifPresent(resources::add);
         org.apache.pekko.cluster.Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -207,14 +149,13 @@ public final class Node {
                 ? Optional.of(new SystemWriter(pki.internal(TlsIdentity.GATEWAY)))
                 : Optional.empty();
         Config common = Membership.common(settings.member().settings());
-        Optional<JournalAddress> named = JournalAddress.named(common);
-        JournalAddress journal =
-                named.orElseGet(() -> writer.map(SystemWriter::address).orElse(JournalAddress.NONE));
+        NodeJournal journal = new NodeJournal(writer, common);
         NodeResources resources = new NodeResources(settings, common, pki, binaries, user);
-        ActorSystem<Void> system = join(settings, common, journal, resources);
-        Node node = new Node(new NodeContext(settings, pki, system, resources), journal, writer, gateway);
+        ActorSystem<Void> system = join(settings, common, journal.address(), resources);
+        writer.ifPresent(resources::add);
+        Node node = new Node(new NodeContext(settings, pki, system, resources), journal, gateway);
         try {
-            node.startParts(pki, binaries, named.isEmpty(), earlier, waiting);
+            node.startParts(pki, binaries, earlier, waiting);
             return node;
         } catch (IOException | SQLException | RuntimeException e) {
             node.stopAllButGateway(Deadline.in(STOP_LIMIT));
@@ -250,7 +191,6 @@ public final class Node {
     private void startParts(
             Identities pki,
             CompletableFuture<PostgresBinaries> binaries,
-            boolean ownJournal,
             Optional<CarryOver> earlier,
             Consumer<String> waiting)
             throws IOException, SQLException {
@@ -270,30 +210,26 @@ public final class Node {
         if (settings.has(Role.PAGESERVER)) {
             PageserverRole.start(context);
         }
-        Optional<DatabaseServices> services =
-                settings.has(Role.COMPUTE) ? Optional.of(computeServices(resources.storage())) : Optional.empty();
+        Optional<ComputeRole> compute =
+                settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
         if (settings.has(Role.CONTROL) && settings.member().tls().isPresent()) {
             startEarlyApi(pki);
         }
+        StartupWait wait = new StartupWait(context, excluded, waiting);
         if (settings.knowsDatabases()) {
             Optional<GatewaySettings> clients =
                     settings.has(Role.GATEWAY) ? Optional.of(gatewaySettings(pki)) : Optional.empty();
             clients.ifPresent(own -> blocking.execute(() -> warmUp(own)));
             system.systemActorOf(LostComputes.watch(this::onLostCompute), "lost-computes", Props.empty());
-            if (ownJournal) {
-                writer.orElseThrow()
-                        .follow(
-                                system,
-                                services.map(own -> startSystemDatabase(own, resources.storage()))
-                                        .orElseGet(() -> SystemDatabase.proxy(system)));
-                awaitSystemDatabase(waiting);
+            if (journal.isInSystemDatabase()) {
+                connectSystemDatabase(compute, wait);
             }
             if (settings.has(Role.COMPUTE)) {
-                prepareJournal(ownJournal ? earlier : Optional.empty(), binaries.join());
+                journal.prepare(earlier, binaries.join());
             }
-            startDatabases(pki, services, clients, waiting);
+            startDatabases(pki, compute, clients, wait);
         } else {
-            awaitUp(waiting);
+            wait.untilMemberIsUp();
         }
     }
 
@@ -311,17 +247,6 @@ public final class Node {
                         system.systemActorOf(CertificateIssuer.create(authority), "certificate-issuer", Props.empty()));
     }
 
-    private void prepareJournal(Optional<CarryOver> earlier, PostgresBinaries binaries)
-            throws IOException, SQLException {
-        try (Connection connection =
-                DriverManager.getConnection(journal.jdbcUrl(), journal.user(), journal.password())) {
-            if (earlier.isPresent()) {
-                earlier.get().into(connection, binaries);
-            }
-            JournalSchema.create(connection);
-        }
-    }
-
     private static void warmUp(GatewaySettings clients) {
         try {
             GatewayServer.warmUp(clients);
@@ -330,18 +255,23 @@ public final class Node {
         }
     }
 
+    private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {
+        journal.follow(
+                system, compute.map(ComputeRole::startSystemDatabase).orElseGet(() -> SystemDatabase.proxy(system)));
+        wait.until(discovery.quorum(), "Waiting for two of the three Safekeepers.");
+        wait.until(
+                journal.systemDatabaseAvailable(),
+                "Waiting for the system database, which one of the nodes with role compute starts.");
+    }
+
     private void startDatabases(
-            Identities pki,
-            Optional<DatabaseServices> services,
-            Optional<GatewaySettings> clients,
-            Consumer<String> waiting)
+            Identities pki, Optional<ComputeRole> compute, Optional<GatewaySettings> clients, StartupWait wait)
             throws IOException, SQLException {
-        Catalog catalog = openCatalog();
+        Catalog catalog = journal.openCatalog(context);
         MeterBook meter = new MeterBook(catalog.metrics(), Clock.systemUTC());
-        ShardedDatabases databases = services.map(own ->
-                        ShardedDatabases.host(system, own.with(catalog.databases(), new ColdStarts(meters), meter)))
-                .orElseGet(() -> ShardedDatabases.proxy(system));
-        awaitUp(waiting);
+        ShardedDatabases databases =
+                compute.map(role -> role.hostDatabases(catalog, meter)).orElseGet(() -> ShardedDatabases.proxy(system));
+        wait.untilMemberIsUp();
         if (clients.isPresent()) {
             gateway = ownGateway.join(system, clients.get(), catalog.directory(), databases, meters);
         }
@@ -351,62 +281,11 @@ public final class Node {
         }
     }
 
-    private ActorRef<Database.Command> startSystemDatabase(DatabaseServices services, NodeResources.Storage storage) {
-        return SystemDatabase.start(
-                system,
-                services,
-                new SystemDatabase.Surroundings(
-                        new SystemTimeline(storage.objects(), settings.secrets().systemTimeline()),
-                        timeline -> new Base(
-                                storage.images().ensure(), storage.images().newBase(timeline)),
-                        discovery.safekeepers(),
-                        discovery.quorum(),
-                        blocking));
-    }
-
-    /** There is no limit: without it nothing can be done, and what it needs may be started by hand. */
-    private void awaitSystemDatabase(Consumer<String> waiting) {
-        sayUnless(discovery.quorum(), waiting, "Waiting for two of the three Safekeepers.");
-        await(discovery.quorum());
-        CompletableFuture<?> there = writer.orElseThrow().there().toCompletableFuture();
-        sayUnless(there, waiting, "Waiting for the system database, which one of the nodes with role compute starts.");
-        await(there);
-    }
-
     private void onLostCompute() {
-        writer.ifPresent(SystemWriter::renewLease);
+        journal.renewLease();
         GatewayServer clients = gateway;
         if (clients != null) {
             clients.renewLeases();
-        }
-    }
-
-    private void awaitUp(Consumer<String> waiting) {
-        CompletableFuture<Void> up = new CompletableFuture<>();
-        org.apache.pekko.cluster.Cluster.get(system).registerOnMemberUp(() -> up.complete(null));
-        sayUnless(
-                up,
-                waiting,
-                "Waiting for the cluster: "
-                        + String.join(", ", settings.member().seeds()) + ".");
-        await(up);
-    }
-
-    private void sayUnless(CompletableFuture<?> done, Consumer<String> waiting, String why) {
-        CompletableFuture.runAsync(
-                () -> {
-                    if (!done.isDone()) {
-                        waiting.accept(why);
-                    }
-                },
-                CompletableFuture.delayedExecutor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS, blocking));
-    }
-
-    /** @throws IllegalStateException if the cluster excludes this node meanwhile */
-    private void await(CompletableFuture<?> step) {
-        CompletableFuture.anyOf(step, excluded).join();
-        if (!step.isDone()) {
-            throw new IllegalStateException("the cluster has excluded this node while it started");
         }
     }
 
@@ -436,71 +315,6 @@ public final class Node {
             collect.run();
             return meter.finish();
         });
-    }
-
-    private Catalog openCatalog() throws SQLException {
-        SecureRandom random = new SecureRandom();
-        Catalog catalog = Catalog.open(
-                CatalogSettings.from(system.settings().config(), journal.jdbcUrl(), journal.user(), journal.password()),
-                settings.has(Role.CONTROL)
-                        ? new MasterKey(settings.secrets().masterKey(), random)
-                        : MasterKey.none(random),
-                random,
-                Clock.systemUTC());
-        resources.add(catalog);
-        return catalog;
-    }
-
-    private DatabaseServices computeServices(NodeResources.Storage storage) {
-        Config config = system.settings().config();
-        Map<Profile, io.spg99.compute.generation.Profile> profiles = Arrays.stream(Profile.values())
-                .collect(Collectors.toMap(
-                        Function.identity(),
-                        profile -> io.spg99.compute.generation.Profile.named(profile.name(), config)));
-        ComputeNode compute = storage.compute().orElseThrow();
-        BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here =
-                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
-                        ? ComputeGeneration.createUrgent(spec, compute, owner)
-                        : ComputeGeneration.create(spec, compute, owner);
-        Placement placement = new Placement(here);
-        ActorRef<GenerationHost.Begin> host =
-                system.systemActorOf(GenerationHost.create(here), "generation-host", Props.empty());
-        system.systemActorOf(placement.follow(Optional.of(host)), "placement", Props.empty());
-        return new DatabaseServices(
-                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
-                placement,
-                owner -> ConnectionPools.create(
-                        owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
-                new ImageTimelines(storage.images(), storage.objects(), this::forgetTimeline, blocking),
-                discovery.pageservers(),
-                DatabaseCatalog.NONE,
-                new ColdStarts(new SimpleMeterRegistry()),
-                new HandoffMetrics(meters),
-                Meter.NONE,
-                profile -> Objects.requireNonNull(profiles.get(profile)),
-                compute.enforcesLimits(),
-                settings.name(),
-                DatabaseTimings.from(config),
-                HandoffTimings.from(config),
-                AutoscalerSettings.from(config),
-                Clock.systemUTC());
-    }
-
-    /** Best effort: without its Pageserver a timeline's objects are deleted all the same. */
-    private CompletionStage<?> forgetTimeline(TimelineId timeline) {
-        return discovery
-                .pageservers()
-                .of(timeline)
-                .<CompletionStage<?>>map(pageserver -> AskPattern.<PageserverCommand, PageserverReply>ask(
-                                pageserver,
-                                replyTo -> new PageserverCommand.Forget(timeline, replyTo),
-                                FORGET_LIMIT,
-                                system.scheduler())
-                        .exceptionally(failure -> {
-                            LOG.warn("timeline={} its Pageserver does not answer: {}", timeline, failure.toString());
-                            return new PageserverReply.Forgotten(timeline);
-                        }))
-                .orElseGet(() -> CompletableFuture.completedStage(null));
     }
 
     private GatewaySettings gatewaySettings(Identities pki) throws IOException {

@@ -1,0 +1,166 @@
+package io.spg99.cluster.node;
+
+import com.typesafe.config.Config;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.compute.generation.ComputeGeneration;
+import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationHost;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.Placement;
+import io.spg99.gateway.pool.ConnectionPools;
+import io.spg99.gateway.pool.PoolsSettings;
+import io.spg99.lifecycle.autoscale.AutoscalerSettings;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.database.ColdStarts;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseCatalog;
+import io.spg99.lifecycle.database.DatabaseServices;
+import io.spg99.lifecycle.database.DatabaseTimings;
+import io.spg99.lifecycle.database.HandoffMetrics;
+import io.spg99.lifecycle.database.HandoffTimings;
+import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.storage.pageserver.PageserverCommand;
+import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.WalQuorum;
+import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs Database actors and their PostgreSQL servers on this node. */
+final class ComputeRole {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+    private static final Duration LEASE_TTL = Duration.ofSeconds(15);
+
+    /** How many Gateways one database keeps track of; a cluster has only a few. */
+    private static final int MAX_GATEWAYS = 1000;
+
+    /** How long a Pageserver may take to stop a redo worker that is working on a deleted timeline. */
+    private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
+
+    private final NodeContext node;
+    private final StorageDiscovery discovery;
+    private final NodeResources.Storage storage;
+
+    /** These have no catalog and no metering, because the system database starts before either exists. */
+    private final DatabaseServices services;
+
+    private ComputeRole(NodeContext node, StorageDiscovery discovery) {
+        this.node = node;
+        this.discovery = discovery;
+        this.storage = node.resources().storage();
+        this.services = startServices();
+    }
+
+    /** Waits until the node's storage is open, and then starts the actors that run generations on this node. */
+    static ComputeRole start(NodeContext node, StorageDiscovery discovery) {
+        return new ComputeRole(node, discovery);
+    }
+
+    /** Offers this node as a host of the system database, which is a cluster singleton. */
+    ActorRef<Database.Command> startSystemDatabase() {
+        return SystemDatabase.start(
+                node.system(),
+                services,
+                new SystemDatabase.Surroundings(
+                        new SystemTimeline(
+                                storage.objects(), node.settings().secrets().systemTimeline()),
+                        timeline -> new Base(
+                                storage.images().ensure(), storage.images().newBase(timeline)),
+                        discovery.safekeepers(),
+                        discovery.quorum(),
+                        node.resources().blocking()));
+    }
+
+    /** Offers this node as a host of the tenants' Database actors. */
+    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage) {
+        return ShardedDatabases.host(
+                node.system(),
+                services.with(
+                        catalog.databases(), new ColdStarts(node.resources().meters()), usage));
+    }
+
+    private DatabaseServices startServices() {
+        Config config = node.config();
+        Map<Profile, io.spg99.compute.generation.Profile> profiles = Arrays.stream(Profile.values())
+                .collect(Collectors.toMap(
+                        Function.identity(),
+                        profile -> io.spg99.compute.generation.Profile.named(profile.name(), config)));
+        ComputeNode compute = storage.compute().orElseThrow();
+        Placement placement = startPlacement(compute);
+        return new DatabaseServices(
+                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
+                placement,
+                owner -> ConnectionPools.create(
+                        owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
+                new ImageTimelines(
+                        storage.images(),
+                        storage.objects(),
+                        this::forgetTimeline,
+                        node.resources().blocking()),
+                discovery.pageservers(),
+                DatabaseCatalog.NONE,
+                new ColdStarts(new SimpleMeterRegistry()),
+                new HandoffMetrics(node.resources().meters()),
+                Meter.NONE,
+                profile -> Objects.requireNonNull(profiles.get(profile)),
+                compute.enforcesLimits(),
+                node.settings().name(),
+                DatabaseTimings.from(config),
+                HandoffTimings.from(config),
+                AutoscalerSettings.from(config),
+                Clock.systemUTC());
+    }
+
+    private Placement startPlacement(ComputeNode compute) {
+        BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> localGeneration =
+                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
+                        ? ComputeGeneration.createUrgent(spec, compute, owner)
+                        : ComputeGeneration.create(spec, compute, owner);
+        Placement placement = new Placement(localGeneration);
+        ActorRef<GenerationHost.Begin> host = node.spawn(GenerationHost.create(localGeneration), "generation-host");
+        node.spawn(placement.follow(Optional.of(host)), "placement");
+        return placement;
+    }
+
+    /** This is best effort: a timeline's objects are deleted even if its Pageserver does not answer. */
+    private CompletionStage<?> forgetTimeline(TimelineId timeline) {
+        return discovery
+                .pageservers()
+                .of(timeline)
+                .<CompletionStage<?>>map(pageserver -> AskPattern.<PageserverCommand, PageserverReply>ask(
+                                pageserver,
+                                replyTo -> new PageserverCommand.Forget(timeline, replyTo),
+                                FORGET_LIMIT,
+                                node.system().scheduler())
+                        .exceptionally(failure -> {
+                            LOG.warn("timeline={} its Pageserver does not answer: {}", timeline, failure.toString());
+                            return new PageserverReply.Forgotten(timeline);
+                        }))
+                .orElseGet(() -> CompletableFuture.completedStage(null));
+    }
+}

@@ -1,0 +1,94 @@
+package io.spg99.cluster.node;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.journal.JournalSchema;
+import io.spg99.cluster.system.CarryOver;
+import io.spg99.cluster.system.JournalAddress;
+import io.spg99.cluster.system.SystemWriter;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.CatalogSettings;
+import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.storage.postgres.PostgresBinaries;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * A node's access to the PostgreSQL that holds the journal and the catalog. That is the system database, unless the
+ * settings name an external server.
+ */
+final class NodeJournal {
+
+    /** The connection to the system database; empty on a node that has only storage roles. */
+    private final Optional<SystemWriter> writer;
+
+    private final JournalAddress address;
+    private final boolean inSystemDatabase;
+
+    NodeJournal(Optional<SystemWriter> writer, Config config) {
+        Optional<JournalAddress> external = JournalAddress.named(config);
+        this.writer = writer;
+        this.address =
+                external.orElseGet(() -> writer.map(SystemWriter::address).orElse(JournalAddress.NONE));
+        this.inSystemDatabase = external.isEmpty();
+    }
+
+    JournalAddress address() {
+        return address;
+    }
+
+    boolean isInSystemDatabase() {
+        return inSystemDatabase;
+    }
+
+    /** Takes a lease on the system database, and follows its writer from then on. */
+    void follow(ActorSystem<Void> system, ActorRef<Database.Command> systemDatabase) {
+        writer.orElseThrow().follow(system, systemDatabase);
+    }
+
+    /** Completes when the system database accepts connections. */
+    CompletableFuture<?> systemDatabaseAvailable() {
+        return writer.orElseThrow().there().toCompletableFuture();
+    }
+
+    void renewLease() {
+        writer.ifPresent(SystemWriter::renewLease);
+    }
+
+    /**
+     * Creates the journal's tables.
+     *
+     * @param earlier the journal of an earlier version; it is imported first, but never into an external server
+     */
+    void prepare(Optional<CarryOver> earlier, PostgresBinaries binaries) throws IOException, SQLException {
+        try (Connection connection =
+                DriverManager.getConnection(address.jdbcUrl(), address.user(), address.password())) {
+            if (inSystemDatabase && earlier.isPresent()) {
+                earlier.get().into(connection, binaries);
+            }
+            JournalSchema.create(connection);
+        }
+    }
+
+    /** Opens the catalog, which is closed with the node's resources. Only a control node has the master key. */
+    Catalog openCatalog(NodeContext node) throws SQLException {
+        SecureRandom random = new SecureRandom();
+        Catalog catalog = Catalog.open(
+                CatalogSettings.from(node.config(), address.jdbcUrl(), address.user(), address.password()),
+                node.settings().has(Role.CONTROL)
+                        ? new MasterKey(node.settings().secrets().masterKey(), random)
+                        : MasterKey.none(random),
+                random,
+                Clock.systemUTC());
+        node.resources().add(catalog);
+        return catalog;
+    }
+}

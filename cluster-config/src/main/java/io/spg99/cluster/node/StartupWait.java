@@ -1,0 +1,57 @@
+package io.spg99.cluster.node;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Blocks a starting node until something that it needs is there, and tells the operator what it is waiting for. There
+ * is no time limit: the node cannot work without it, and the operator may be starting the other nodes by hand.
+ */
+final class StartupWait {
+
+    /** A shorter wait is not worth a message. */
+    private static final Duration EXPLAIN_AFTER = Duration.ofSeconds(2);
+
+    private final NodeContext node;
+    private final CompletableFuture<?> excluded;
+    private final Consumer<String> operator;
+
+    /** @param excluded completes when the cluster has removed this node, which ends every wait */
+    StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<String> operator) {
+        this.node = node;
+        this.excluded = excluded;
+        this.operator = operator;
+    }
+
+    /** Waits until this node is a full member of the cluster. */
+    void untilMemberIsUp() {
+        CompletableFuture<Void> up = new CompletableFuture<>();
+        org.apache.pekko.cluster.Cluster.get(node.system()).registerOnMemberUp(() -> up.complete(null));
+        String seeds = String.join(", ", node.settings().member().seeds());
+        until(up, "Waiting for the cluster: " + seeds + ".");
+    }
+
+    /** @throws IllegalStateException if the cluster removes this node meanwhile */
+    void until(CompletableFuture<?> step, String explanation) {
+        explainIfSlow(step, explanation);
+        CompletableFuture.anyOf(step, excluded).join();
+        if (!step.isDone()) {
+            throw new IllegalStateException("the cluster has excluded this node while it started");
+        }
+    }
+
+    private void explainIfSlow(CompletableFuture<?> step, String explanation) {
+        CompletableFuture.runAsync(
+                () -> {
+                    if (!step.isDone()) {
+                        operator.accept(explanation);
+                    }
+                },
+                CompletableFuture.delayedExecutor(
+                        EXPLAIN_AFTER.toMillis(),
+                        TimeUnit.MILLISECONDS,
+                        node.resources().blocking()));
+    }
+}

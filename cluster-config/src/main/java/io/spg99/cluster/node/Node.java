@@ -1,7 +1,6 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
@@ -9,7 +8,6 @@ import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemWriter;
-import io.spg99.gateway.server.GatewayServer;
 import io.spg99.gateway.server.GatewaySettings;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
@@ -23,7 +21,6 @@ import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.HttpApi;
-import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.replication.IdentitySocketFactory;
@@ -49,7 +46,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -69,9 +65,6 @@ public final class Node {
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    /** For clients to be sent away, of which those that do not go are cut. */
-    private static final Duration GATEWAY_STOP_LIMIT = Duration.ofSeconds(1);
-
     private static final Duration API_STOP_LIMIT = Duration.ofMillis(500);
 
     private static final Duration CLIENTS_STOP_LIMIT = Duration.ofMillis(1500);
@@ -81,11 +74,6 @@ public final class Node {
 
     /** When a start fails. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
-
-    private static final Duration TIDY_INTERVAL = Duration.ofMinutes(1);
-
-    /** Phase of a stop in which the databases have ended, but not the one with the catalog. */
-    private static final String LAST_USAGE = "last-usage";
 
     private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
 
@@ -105,19 +93,18 @@ public final class Node {
     /** Completes when this is no member of the cluster any more. */
     private final CompletableFuture<Void> excluded = new CompletableFuture<>();
 
-    private final LastingGateway ownGateway;
-    private volatile @Nullable GatewayServer gateway;
+    private final GatewayRole gateway;
     private @Nullable ApiPort api;
 
     /** With role control, once it has started. */
     private @Nullable Catalog catalog;
 
-    private Node(NodeContext context, NodeJournal journal, LastingGateway ownGateway) {
+    private Node(NodeContext context, NodeJournal journal, LastingGateway processGateway) {
         this.context = context;
         this.settings = context.settings();
         this.system = context.system();
         this.resources = context.resources();
-        this.ownGateway = ownGateway;
+        this.gateway = new GatewayRole(context, processGateway);
         this.meters = resources.meters();
         this.blocking = resources.blocking();
         this.discovery = new StorageDiscovery(context);
@@ -217,9 +204,8 @@ public final class Node {
         }
         StartupWait wait = new StartupWait(context, excluded, waiting);
         if (settings.knowsDatabases()) {
-            Optional<GatewaySettings> clients =
-                    settings.has(Role.GATEWAY) ? Optional.of(gatewaySettings(pki)) : Optional.empty();
-            clients.ifPresent(own -> blocking.execute(() -> warmUp(own)));
+            Optional<GatewaySettings> gatewaySettings =
+                    settings.has(Role.GATEWAY) ? Optional.of(gateway.prepare()) : Optional.empty();
             system.systemActorOf(LostComputes.watch(this::onLostCompute), "lost-computes", Props.empty());
             if (journal.isInSystemDatabase()) {
                 connectSystemDatabase(compute, wait);
@@ -227,7 +213,7 @@ public final class Node {
             if (settings.has(Role.COMPUTE)) {
                 journal.prepare(earlier, binaries.join());
             }
-            startDatabases(pki, compute, clients, wait);
+            startDatabases(pki, compute, gatewaySettings, wait);
         } else {
             wait.untilMemberIsUp();
         }
@@ -247,14 +233,6 @@ public final class Node {
                         system.systemActorOf(CertificateIssuer.create(authority), "certificate-issuer", Props.empty()));
     }
 
-    private static void warmUp(GatewaySettings clients) {
-        try {
-            GatewayServer.warmUp(clients);
-        } catch (IOException e) {
-            LOG.debug("the Gateway's start will say it", e);
-        }
-    }
-
     private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {
         journal.follow(
                 system, compute.map(ComputeRole::startSystemDatabase).orElseGet(() -> SystemDatabase.proxy(system)));
@@ -265,17 +243,15 @@ public final class Node {
     }
 
     private void startDatabases(
-            Identities pki, Optional<ComputeRole> compute, Optional<GatewaySettings> clients, StartupWait wait)
+            Identities pki, Optional<ComputeRole> compute, Optional<GatewaySettings> gatewaySettings, StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
-        MeterBook meter = new MeterBook(catalog.metrics(), Clock.systemUTC());
-        ShardedDatabases databases =
-                compute.map(role -> role.hostDatabases(catalog, meter)).orElseGet(() -> ShardedDatabases.proxy(system));
+        Metering metering = new Metering(catalog, gateway);
+        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage()))
+                .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
-        if (clients.isPresent()) {
-            gateway = ownGateway.join(system, clients.get(), catalog.directory(), databases, meters);
-        }
-        keepMetering(meter, catalog);
+        gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
+        metering.start(system);
         if (settings.has(Role.CONTROL)) {
             startControl(catalog, databases, pki);
         }
@@ -283,54 +259,7 @@ public final class Node {
 
     private void onLostCompute() {
         journal.renewLease();
-        GatewayServer clients = gateway;
-        if (clients != null) {
-            clients.renewLeases();
-        }
-    }
-
-    /** What databases and clients do is written every few seconds, in one batch for the node. */
-    private void keepMetering(MeterBook meter, Catalog catalog) {
-        Optional<GatewayServer> clients = Optional.ofNullable(gateway);
-        Runnable collect = () -> clients.ifPresent(at -> at.takeTraffic().forEach(meter::add));
-        system.scheduler()
-                .scheduleWithFixedDelay(
-                        MeterBook.STEP,
-                        MeterBook.STEP,
-                        () -> {
-                            collect.run();
-                            meter.flush();
-                        },
-                        system.executionContext());
-        system.scheduler()
-                .scheduleWithFixedDelay(
-                        Duration.ZERO,
-                        TIDY_INTERVAL,
-                        () -> catalog.metrics().tidy().exceptionally(failure -> {
-                            LOG.info("the plan's limits were not looked at: reason={}", failure.toString());
-                            return Done.getInstance();
-                        }),
-                        system.executionContext());
-        CoordinatedShutdown.get(system).addTask(LAST_USAGE, "usage", () -> {
-            collect.run();
-            return meter.finish();
-        });
-    }
-
-    private GatewaySettings gatewaySettings(Identities pki) throws IOException {
-        TlsIdentity server = pki.gatewayServer(outerHosts());
-        TlsIdentity client = pki.internal(TlsIdentity.GATEWAY);
-        Map<String, Object> own = Map.of(
-                "host", settings.member().bind(),
-                "port", settings.doors().gateway(),
-                "tls.server-certificate", server.certificate().toString(),
-                "tls.server-key", server.key().toString(),
-                "tls.client-certificate", client.certificate().toString(),
-                "tls.client-key", client.key().toString(),
-                "tls.backend-ca", client.ca().toString(),
-                "tls.backend-name", TlsIdentity.SERVER_NAME);
-        return GatewaySettings.from(ConfigFactory.parseMap(own)
-                .withFallback(system.settings().config().getConfig("spg99.gateway")));
+        gateway.renewLeases();
     }
 
     /**
@@ -410,20 +339,12 @@ public final class Node {
                 settings.member().bind(),
                 settings.doors().http());
         return settings.member().tls().isPresent()
-                ? plain.withTls(IdentitySocketFactory.context(pki.gatewayServer(outerHosts())))
+                ? plain.withTls(IdentitySocketFactory.context(pki.gatewayServer(settings.externalHosts())))
                 : plain;
     }
 
     private Admission admission(Identities pki) {
         return new Admission(pki.authority().orElseThrow(), settings.secrets(), this::apiUrls, blocking);
-    }
-
-    /** What clients from outside may call this node. */
-    private List<String> outerHosts() {
-        Optional<String> gateway = NodeSettings.Doors.host(settings.doors().gatewayAddress());
-        return Stream.concat(Stream.of(settings.member().host()), gateway.stream())
-                .distinct()
-                .toList();
     }
 
     /** All serve all databases: any of them will do. */
@@ -495,7 +416,7 @@ public final class Node {
      */
     public void stop(Deadline deadline) {
         Deadline clientsGone = deadline.atMost(CLIENTS_STOP_LIMIT);
-        CompletionStage<?> sessions = ownGateway.stop(GATEWAY_STOP_LIMIT);
+        CompletionStage<?> sessions = gateway.stop();
         closeApi(clientsGone);
         quietly("gateway", sessions, clientsGone);
         stopParts(deadline);

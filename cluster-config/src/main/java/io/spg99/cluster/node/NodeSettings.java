@@ -4,6 +4,7 @@ import io.spg99.storage.wal.TimelineId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A node with any roles; a Safekeeper alone needs less: {@link SafekeeperNodeSettings}.
@@ -63,6 +64,13 @@ public record NodeSettings(
     /** Whether it has to do with databases as users see them; others serve those who have. */
     boolean knowsDatabases() {
         return has(Role.CONTROL) || has(Role.COMPUTE) || has(Role.GATEWAY);
+    }
+
+    /** The host names under which external clients may reach this node; its server certificate names them all. */
+    List<String> externalHosts() {
+        return Stream.concat(Stream.of(member.host()), Doors.host(doors.gatewayAddress()).stream())
+                .distinct()
+                .toList();
     }
 
     @Override

@@ -1,0 +1,95 @@
+package io.spg99.cluster.node;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.gateway.lease.DatabaseLeases;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.server.GatewayServer;
+import io.spg99.gateway.server.GatewaySettings;
+import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.storage.tls.TlsIdentity;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the Gateway of this process, which outlives a node, to this node's ActorSystem. */
+final class GatewayRole {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+    /** How long clients have to disconnect at a stop before their connections are closed. */
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(1);
+
+    private final NodeContext node;
+    private final LastingGateway gateway;
+
+    /** Null until {@link #start}, even if the Gateway is already open from an earlier node of this process. */
+    private volatile @Nullable GatewayServer server;
+
+    GatewayRole(NodeContext node, LastingGateway gateway) {
+        this.node = node;
+        this.gateway = gateway;
+    }
+
+    /** Returns the settings for {@link #start}, and warms the Gateway up in the background. */
+    GatewaySettings prepare() throws IOException {
+        GatewaySettings settings = readSettings();
+        node.resources().blocking().execute(() -> warmUp(settings));
+        return settings;
+    }
+
+    private GatewaySettings readSettings() throws IOException {
+        NodeSettings settings = node.settings();
+        TlsIdentity serverIdentity = node.pki().gatewayServer(settings.externalHosts());
+        TlsIdentity clientIdentity = node.pki().internal(TlsIdentity.GATEWAY);
+        Map<String, Object> overrides = Map.of(
+                "host", settings.member().bind(),
+                "port", settings.doors().gateway(),
+                "tls.server-certificate", serverIdentity.certificate().toString(),
+                "tls.server-key", serverIdentity.key().toString(),
+                "tls.client-certificate", clientIdentity.certificate().toString(),
+                "tls.client-key", clientIdentity.key().toString(),
+                "tls.backend-ca", clientIdentity.ca().toString(),
+                "tls.backend-name", TlsIdentity.SERVER_NAME);
+        return GatewaySettings.from(
+                ConfigFactory.parseMap(overrides).withFallback(node.config().getConfig("spg99.gateway")));
+    }
+
+    private static void warmUp(GatewaySettings settings) {
+        try {
+            GatewayServer.warmUp(settings);
+        } catch (IOException e) {
+            LOG.debug("the Gateway's start will say it", e);
+        }
+    }
+
+    /** Blocks until the Gateway serves its clients through this node. */
+    void start(GatewaySettings settings, TenantDirectory tenants, DatabaseLeases databases) {
+        server = gateway.join(
+                node.system(), settings, tenants, databases, node.resources().meters());
+    }
+
+    void renewLeases() {
+        GatewayServer started = server;
+        if (started != null) {
+            started.renewLeases();
+        }
+    }
+
+    /** Adds the clients' traffic since the previous call to {@code usage}. */
+    void collectTraffic(MeterBook usage) {
+        GatewayServer started = server;
+        if (started != null) {
+            started.takeTraffic().forEach(usage::add);
+        }
+    }
+
+    /** Stops the Gateway of the process, whether or not this node started it. */
+    CompletionStage<Done> stop() {
+        return gateway.stop(STOP_LIMIT);
+    }
+}

@@ -1,0 +1,60 @@
+package io.spg99.cluster.node;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.metrics.MeterBook;
+import java.time.Clock;
+import java.time.Duration;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the usage of this node's databases and clients to the catalog, in one batch every few seconds. */
+final class Metering {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+
+    private static final Duration TIDY_INTERVAL = Duration.ofMinutes(1);
+
+    /** The shutdown phase in which the tenants' databases have stopped and the system database still runs. */
+    private static final String LAST_USAGE = "last-usage";
+
+    private final Catalog catalog;
+    private final GatewayRole gateway;
+    private final MeterBook usage;
+
+    Metering(Catalog catalog, GatewayRole gateway) {
+        this.catalog = catalog;
+        this.gateway = gateway;
+        this.usage = new MeterBook(catalog.metrics(), Clock.systemUTC());
+    }
+
+    /** Database actors record their usage here, and may do so before {@link #start}. */
+    MeterBook usage() {
+        return usage;
+    }
+
+    /** Runs until the node stops; the last batch is written during the shutdown. */
+    void start(ActorSystem<?> system) {
+        system.scheduler()
+                .scheduleWithFixedDelay(MeterBook.STEP, MeterBook.STEP, this::flush, system.executionContext());
+        system.scheduler().scheduleWithFixedDelay(Duration.ZERO, TIDY_INTERVAL, this::tidy, system.executionContext());
+        CoordinatedShutdown.get(system).addTask(LAST_USAGE, "usage", () -> {
+            gateway.collectTraffic(usage);
+            return usage.finish();
+        });
+    }
+
+    private void flush() {
+        gateway.collectTraffic(usage);
+        usage.flush();
+    }
+
+    private void tidy() {
+        catalog.metrics().tidy().exceptionally(failure -> {
+            LOG.info("the plan's limits were not looked at: reason={}", failure.toString());
+            return Done.getInstance();
+        });
+    }
+}

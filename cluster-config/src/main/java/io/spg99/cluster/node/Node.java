@@ -1,7 +1,6 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.system.CarryOver;
@@ -11,117 +10,88 @@ import io.spg99.cluster.system.SystemWriter;
 import io.spg99.gateway.server.GatewaySettings;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
-import io.spg99.lifecycle.catalog.EarlyTokens;
-import io.spg99.lifecycle.catalog.Reconciler;
-import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.ShardedDatabases;
-import io.spg99.lifecycle.http.ApiPort;
-import io.spg99.lifecycle.http.ApiServices;
-import io.spg99.lifecycle.http.ApiSettings;
-import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.Health;
-import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.typed.Cluster;
-import org.jspecify.annotations.Nullable;
+import org.apache.pekko.cluster.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of the platform: an ActorSystem with the parts that its roles ask for. Methods here block; nothing of this
- * runs on an actor.
+ * One member of the cluster: an ActorSystem and the roles that its settings name. Each role is a class that owns what
+ * it starts. This class decides only the order in which they start and stop. Its methods block, so no actor may call
+ * them.
  */
 public final class Node {
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    private static final Duration API_STOP_LIMIT = Duration.ofMillis(500);
-
+    /** How long a stop waits for the Gateway and the HTTP API together. */
     private static final Duration CLIENTS_STOP_LIMIT = Duration.ofMillis(1500);
 
-    /** What the end of the actors leaves to what they stand on. */
+    /** The part of a stop's time that is reserved for closing the resources, after the actors have stopped. */
     private static final Duration RESOURCES_STOP_SHARE = Duration.ofMillis(500);
 
-    /** When a start fails. */
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
+    /** How long the cleanup after a failed start may take. */
+    private static final Duration FAILED_START_STOP_LIMIT = Duration.ofSeconds(9);
 
-    private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
-
+    private final NodeContext context;
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     private final NodeJournal journal;
-    private final NodeResources resources;
-    private final PrometheusMeterRegistry meters;
-    private final NodeContext context;
     private final StorageDiscovery discovery;
-    private final SafekeeperRole safekeepers;
     private final NodeHealth health;
-    private final ExecutorService blocking;
 
-    private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
-
-    /** Completes when this is no member of the cluster any more. */
-    private final CompletableFuture<Void> excluded = new CompletableFuture<>();
-
+    // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
+    private final SafekeeperRole safekeepers;
     private final GatewayRole gateway;
-    private @Nullable ApiPort api;
+    private final ControlRole control;
 
-    /** With role control, once it has started. */
-    private @Nullable Catalog catalog;
+    /** Completes when this node is no longer a member of the cluster. */
+    private final CompletableFuture<Void> excluded = new CompletableFuture<>();
 
     private Node(NodeContext context, NodeJournal journal, LastingGateway processGateway) {
         this.context = context;
         this.settings = context.settings();
         this.system = context.system();
-        this.resources = context.resources();
-        this.gateway = new GatewayRole(context, processGateway);
-        this.meters = resources.meters();
-        this.blocking = resources.blocking();
+        this.journal = journal;
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers);
-        this.journal = journal;
-        org.apache.pekko.cluster.Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
+        this.gateway = new GatewayRole(context, processGateway);
+        this.control = new ControlRole(context, health);
+        Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
     /**
-     * Starts a node and returns when it does its work.
+     * Starts a node, and returns when all its roles are running.
      *
-     * @param gateway  of the process, used with role gateway; if the node does not start, it is as before
      * @param binaries PostgreSQL's programs, once they are unpacked
-     * @param earlier  what an earlier version had instead of the system database
-     * @param waiting  told of what is waited for, if that takes longer than a moment
-     * @throws CompletionException if a part does not start; what had started is stopped again
+     * @param earlier  the journal of an earlier version, which had no system database
+     * @param gateway  the Gateway of this process, used by the gateway role; a failed start does not stop it
+     * @param waiting  is told what the node is waiting for, if that takes longer than a moment
+     * @throws CompletionException if a role does not start; the roles that had started are stopped again
      */
     public static Node start(
             NodeSettings settings,
@@ -138,29 +108,29 @@ public final class Node {
         Config common = Membership.common(settings.member().settings());
         NodeJournal journal = new NodeJournal(writer, common);
         NodeResources resources = new NodeResources(settings, common, pki, binaries, user);
-        ActorSystem<Void> system = join(settings, common, journal.address(), resources);
+        ActorSystem<Void> system = startActorSystem(settings, common, journal.address(), resources);
         writer.ifPresent(resources::add);
         Node node = new Node(new NodeContext(settings, pki, system, resources), journal, gateway);
         try {
-            node.startParts(pki, binaries, earlier, waiting);
+            node.startRoles(binaries, earlier, waiting);
             return node;
         } catch (IOException | SQLException | RuntimeException e) {
-            node.stopAllButGateway(Deadline.in(STOP_LIMIT));
+            node.stopAllButGateway(Deadline.in(FAILED_START_STOP_LIMIT));
             throw e instanceof CompletionException completion ? completion : new CompletionException(e);
         }
     }
 
-    private static ActorSystem<Void> join(
+    private static ActorSystem<Void> startActorSystem(
             NodeSettings settings, Config common, JournalAddress journal, NodeResources resources) {
         try {
-            return Membership.begin(settings.member(), Behaviors.empty(), common, config(settings, journal));
+            return Membership.begin(settings.member(), Behaviors.empty(), common, overrides(settings, journal));
         } catch (RuntimeException e) {
             resources.close();
             throw e;
         }
     }
 
-    private static Map<String, Object> config(NodeSettings settings, JournalAddress journal) {
+    private static Map<String, Object> overrides(NodeSettings settings, JournalAddress journal) {
         String database = "pekko-persistence-jdbc.shared-databases.slick.db.";
         return Map.of(
                 Membership.NAME,
@@ -175,21 +145,15 @@ public final class Node {
                 journal.password());
     }
 
-    private void startParts(
-            Identities pki,
-            CompletableFuture<PostgresBinaries> binaries,
-            Optional<CarryOver> earlier,
-            Consumer<String> waiting)
+    /** First starts what needs no journal, because the system database that holds the journal depends on it. */
+    private void startRoles(
+            CompletableFuture<PostgresBinaries> binaries, Optional<CarryOver> earlier, Consumer<String> waiting)
             throws IOException, SQLException {
-        if (settings.has(Role.CONTROL) && !settings.member().seeds().isEmpty()) {
-            Beginning.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
-        }
-        if (!settings.has(Role.CONTROL)) {
-            LostControl.follow(system, settings.member().seeds(), blocking);
-        }
+        boolean tls = settings.member().tls().isPresent();
+        watchControlNodes();
         discovery.start();
-        if (settings.member().tls().isPresent()) {
-            keepCertificates(pki);
+        if (tls) {
+            startCertificateRenewal();
         }
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
@@ -199,38 +163,49 @@ public final class Node {
         }
         Optional<ComputeRole> compute =
                 settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
-        if (settings.has(Role.CONTROL) && settings.member().tls().isPresent()) {
-            startEarlyApi(pki);
+        if (settings.has(Role.CONTROL) && tls) {
+            control.startEarlyApi();
         }
         StartupWait wait = new StartupWait(context, excluded, waiting);
-        if (settings.knowsDatabases()) {
-            Optional<GatewaySettings> gatewaySettings =
-                    settings.has(Role.GATEWAY) ? Optional.of(gateway.prepare()) : Optional.empty();
-            system.systemActorOf(LostComputes.watch(this::onLostCompute), "lost-computes", Props.empty());
-            if (journal.isInSystemDatabase()) {
-                connectSystemDatabase(compute, wait);
-            }
-            if (settings.has(Role.COMPUTE)) {
-                journal.prepare(earlier, binaries.join());
-            }
-            startDatabases(pki, compute, gatewaySettings, wait);
-        } else {
+        if (!settings.knowsDatabases()) {
             wait.untilMemberIsUp();
+            return;
+        }
+
+        Optional<GatewaySettings> gatewaySettings =
+                settings.has(Role.GATEWAY) ? Optional.of(gateway.prepare()) : Optional.empty();
+        context.spawn(LostComputes.watch(this::onLostCompute), "lost-computes");
+        if (journal.isInSystemDatabase()) {
+            connectSystemDatabase(compute, wait);
+        }
+        if (settings.has(Role.COMPUTE)) {
+            journal.prepare(earlier, binaries.join());
+        }
+        serveDatabases(compute, gatewaySettings, wait);
+    }
+
+    /** A control node may have to form the cluster. Any other node must notice when the control nodes are gone. */
+    private void watchControlNodes() throws IOException {
+        Executor blocking = context.resources().blocking();
+        if (!settings.has(Role.CONTROL)) {
+            LostControl.follow(system, settings.member().seeds(), blocking);
+        } else if (!settings.member().seeds().isEmpty()) {
+            Beginning.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
         }
     }
 
-    /** Those who can issue certificates do so for the others. */
-    private void keepCertificates(Identities pki) {
-        if (pki instanceof IssuedIdentities issued) {
-            system.systemActorOf(
+    /** A node that has the CA's key issues certificates; the others ask such a node to renew theirs. */
+    private void startCertificateRenewal() {
+        if (context.pki() instanceof IssuedIdentities issued) {
+            context.spawn(
                     CertificateRenewal.create(
-                            issued, RoleIdentities.names(settings.member().roles()), blocking, Clock.systemUTC()),
-                    "certificate-renewal",
-                    Props.empty());
+                            issued,
+                            RoleIdentities.names(settings.member().roles()),
+                            context.resources().blocking(),
+                            Clock.systemUTC()),
+                    "certificate-renewal");
         }
-        pki.authority()
-                .ifPresent(authority ->
-                        system.systemActorOf(CertificateIssuer.create(authority), "certificate-issuer", Props.empty()));
+        context.pki().authority().ifPresent(ca -> context.spawn(CertificateIssuer.create(ca), "certificate-issuer"));
     }
 
     private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {
@@ -242,8 +217,8 @@ public final class Node {
                 "Waiting for the system database, which one of the nodes with role compute starts.");
     }
 
-    private void startDatabases(
-            Identities pki, Optional<ComputeRole> compute, Optional<GatewaySettings> gatewaySettings, StartupWait wait)
+    private void serveDatabases(
+            Optional<ComputeRole> compute, Optional<GatewaySettings> gatewaySettings, StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
         Metering metering = new Metering(catalog, gateway);
@@ -253,7 +228,7 @@ public final class Node {
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
-            startControl(catalog, databases, pki);
+            control.start(catalog, databases);
         }
     }
 
@@ -263,123 +238,16 @@ public final class Node {
     }
 
     /**
-     * Who may log in to a database, if it is there. Whoever has started this node need not ask the API, whose first answer takes longer
-     * than later ones. Needs role control.
+     * Returns the login for a database, if the database exists. This saves the program that started the node a call to
+     * the API, whose first answer is slow. Needs the control role.
      */
     public Optional<Credentials> credentials(String tenant, String database) {
-        Catalog asked = Objects.requireNonNull(catalog);
-        CompletionStage<Optional<Credentials>> nobody = CompletableFuture.completedStage(Optional.empty());
-        return asked.tenants()
-                .find(tenant)
-                .thenCompose(found -> found.map(owner -> asked.databases()
-                                .find(owner.id(), database)
-                                .thenCompose(there ->
-                                        there.isPresent() ? asked.tenants().credentials(owner.id()) : nobody))
-                        .orElse(nobody))
-                .toCompletableFuture()
-                .join();
-    }
-
-    private void startControl(Catalog catalog, ShardedDatabases databases, Identities pki) throws IOException {
-        this.catalog = catalog;
-        catalog.apiKeys()
-                .ensure("bootstrap", settings.secrets().apiKey())
-                .toCompletableFuture()
-                .join();
-        health.watch(catalog);
-        startApi(
-                apiSettings(pki),
-                new ApiServices(
-                        catalog,
-                        databases,
-                        new Secrets(new SecureRandom()),
-                        this::health,
-                        meters,
-                        this::gatewayAddress,
-                        Files.readString(pki.caCertificate()),
-                        admission(pki),
-                        new NodeList(system)));
-        new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
-    }
-
-    /** Safekeepers must be able to join before there is a catalog, which needs them. */
-    private void startEarlyApi(Identities pki) throws IOException {
-        api = new EarlyApi(
-                        this::health,
-                        meters,
-                        Files.readString(pki.caCertificate()),
-                        new Secrets(new SecureRandom()),
-                        admission(pki),
-                        new NodeList(system),
-                        earlyTokens,
-                        settings.secrets().apiKey())
-                .start(system, apiSettings(pki))
-                .toCompletableFuture()
-                .join();
-    }
-
-    private void startApi(ApiSettings settings, ApiServices services) {
-        ApiPort early = api;
-        if (early == null) {
-            api = HttpApi.start(system, settings, services)
-                    .toCompletableFuture()
-                    .join();
-        } else {
-            earlyTokens
-                    .moveTo(services.catalog().nodeTokens())
-                    .toCompletableFuture()
-                    .join();
-            HttpApi.follow(early, system, settings, services);
-        }
-    }
-
-    private ApiSettings apiSettings(Identities pki) throws IOException {
-        ApiSettings plain = ApiSettings.from(
-                system.settings().config(),
-                settings.member().bind(),
-                settings.doors().http());
-        return settings.member().tls().isPresent()
-                ? plain.withTls(IdentitySocketFactory.context(pki.gatewayServer(settings.externalHosts())))
-                : plain;
-    }
-
-    private Admission admission(Identities pki) {
-        return new Admission(pki.authority().orElseThrow(), settings.secrets(), this::apiUrls, blocking);
-    }
-
-    /** All serve all databases: any of them will do. */
-    private String gatewayAddress() {
-        String own = settings.doors().gatewayAddress();
-        return own.isEmpty()
-                ? hosts(Role.GATEWAY).findFirst().orElse(settings.member().host()) + ":"
-                        + settings.doors().gateway()
-                : own;
-    }
-
-    /** This node's first: it is there. */
-    private List<String> apiUrls() {
-        String scheme = settings.member().tls().isPresent() ? "https" : "http";
-        return Stream.concat(Stream.of(settings.member().host()), hosts(Role.CONTROL))
-                .distinct()
-                .map(host -> "%s://%s:%d"
-                        .formatted(
-                                scheme,
-                                host.contains(":") ? "[" + host + "]" : host,
-                                settings.doors().http()))
-                .toList();
-    }
-
-    private Stream<String> hosts(Role role) {
-        Iterable<Member> members = Cluster.get(system).state().getMembers();
-        return StreamSupport.stream(members.spliterator(), false)
-                .filter(member -> member.getRoles().contains(role.word()))
-                .flatMap(member -> member.address().getHost().stream())
-                .sorted();
+        return control.credentials(tenant, database);
     }
 
     /** The node's metrics, in Prometheus' text format. */
     public String metrics() {
-        return resources.meters().scrape();
+        return context.resources().meters().scrape();
     }
 
     /** The health of each of the node's roles. */
@@ -395,12 +263,12 @@ public final class Node {
         return health.readiness();
     }
 
-    /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has excluded this node. */
+    /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has removed this node. */
     public CompletionStage<?> ended() {
         return system.getWhenTerminated();
     }
 
-    /** Completes when the cluster has excluded this node, which ends by itself then; or after an orderly stop. */
+    /** Completes when the cluster has removed this node, which then ends by itself, or after a graceful stop. */
     public CompletionStage<?> excluded() {
         return excluded;
     }
@@ -411,44 +279,42 @@ public final class Node {
     }
 
     /**
-     * Stops in order: clients first, then the writers, then what they stand on. What does not stop in its time is left behind;
-     * returns by {@code deadline}.
+     * Stops gracefully: first the clients, then the writers, then the resources that they use. Returns by
+     * {@code deadline}; a part that has not stopped in its time is abandoned.
      */
     public void stop(Deadline deadline) {
         Deadline clientsGone = deadline.atMost(CLIENTS_STOP_LIMIT);
         CompletionStage<?> sessions = gateway.stop();
         closeApi(clientsGone);
-        quietly("gateway", sessions, clientsGone);
-        stopParts(deadline);
+        awaitStop("gateway", sessions, clientsGone);
+        stopActorsAndResources(deadline);
     }
 
-    /** What is left of a node that the cluster has excluded: its clients wait for the next one. */
+    /** Stops a node that the cluster has removed. The Gateway's clients wait for the next node of this process. */
     public void stopAllButGateway(Deadline deadline) {
         closeApi(deadline.atMost(CLIENTS_STOP_LIMIT));
-        stopParts(deadline);
+        stopActorsAndResources(deadline);
     }
 
     private void closeApi(Deadline deadline) {
-        quietly("HTTP API", api == null ? null : api.close(API_STOP_LIMIT), deadline);
+        control.closeApi().ifPresent(closing -> awaitStop("HTTP API", closing, deadline));
     }
 
-    private void stopParts(Deadline deadline) {
-        quietly(
+    private void stopActorsAndResources(Deadline deadline) {
+        awaitStop(
                 "actors",
                 CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason()),
                 deadline.before(RESOURCES_STOP_SHARE));
-        quietly(
+        awaitStop(
                 "resources",
                 CompletableFuture.runAsync(
-                        resources::close,
+                        context.resources()::close,
                         closing -> Thread.ofPlatform().daemon().name("closing").start(closing)),
                 deadline);
     }
 
-    private static void quietly(String part, @Nullable CompletionStage<?> stopping, Deadline deadline) {
-        if (stopping == null) {
-            return;
-        }
+    /** Only logs a failure or a timeout, so that the remaining parts are still stopped. */
+    private static void awaitStop(String part, CompletionStage<?> stopping, Deadline deadline) {
         try {
             stopping.toCompletableFuture().get(deadline.left().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {

@@ -1,0 +1,179 @@
+package io.spg99.cluster.node;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Credentials;
+import io.spg99.lifecycle.catalog.EarlyTokens;
+import io.spg99.lifecycle.catalog.Reconciler;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.http.ApiPort;
+import io.spg99.lifecycle.http.ApiServices;
+import io.spg99.lifecycle.http.ApiSettings;
+import io.spg99.lifecycle.http.EarlyApi;
+import io.spg99.lifecycle.http.HttpApi;
+import io.spg99.storage.replication.IdentitySocketFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the HTTP API of a control node, and runs the reconciler that keeps the catalog up to date. */
+final class ControlRole {
+
+    private static final Duration API_STOP_LIMIT = Duration.ofMillis(500);
+
+    private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
+
+    private final NodeContext node;
+    private final NodeSettings settings;
+    private final ActorSystem<Void> system;
+    private final NodeHealth health;
+
+    /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
+    private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
+
+    /** Null until the early or the full API listens. */
+    private @Nullable ApiPort api;
+
+    /** Null until {@link #start}. */
+    private @Nullable Catalog catalog;
+
+    ControlRole(NodeContext node, NodeHealth health) {
+        this.node = node;
+        this.settings = node.settings();
+        this.system = node.system();
+        this.health = health;
+    }
+
+    /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
+    void startEarlyApi() throws IOException {
+        api = new EarlyApi(
+                        health::health,
+                        node.resources().meters(),
+                        Files.readString(node.pki().caCertificate()),
+                        new Secrets(new SecureRandom()),
+                        admission(),
+                        new NodeList(system),
+                        earlyTokens,
+                        settings.secrets().apiKey())
+                .start(system, apiSettings())
+                .toCompletableFuture()
+                .join();
+    }
+
+    /** Serves the whole API, and takes over the port of the early API if that was started. */
+    void start(Catalog catalog, ShardedDatabases databases) throws IOException {
+        this.catalog = catalog;
+        catalog.apiKeys()
+                .ensure("bootstrap", settings.secrets().apiKey())
+                .toCompletableFuture()
+                .join();
+        health.watch(catalog);
+        startApi(
+                apiSettings(),
+                new ApiServices(
+                        catalog,
+                        databases,
+                        new Secrets(new SecureRandom()),
+                        health::health,
+                        node.resources().meters(),
+                        this::gatewayAddress,
+                        Files.readString(node.pki().caCertificate()),
+                        admission(),
+                        new NodeList(system)));
+        new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+    }
+
+    private void startApi(ApiSettings apiSettings, ApiServices services) {
+        ApiPort early = api;
+        if (early == null) {
+            api = HttpApi.start(system, apiSettings, services)
+                    .toCompletableFuture()
+                    .join();
+        } else {
+            earlyTokens
+                    .moveTo(services.catalog().nodeTokens())
+                    .toCompletableFuture()
+                    .join();
+            HttpApi.follow(early, system, apiSettings, services);
+        }
+    }
+
+    /** Begins to close the API; returns empty if it never listened. */
+    Optional<CompletionStage<?>> closeApi() {
+        return api == null ? Optional.empty() : Optional.of(api.close(API_STOP_LIMIT));
+    }
+
+    /** Returns the tenant's login if the tenant has that database. Blocks. */
+    Optional<Credentials> credentials(String tenant, String database) {
+        Catalog opened = Objects.requireNonNull(catalog);
+        CompletionStage<Optional<Credentials>> none = CompletableFuture.completedStage(Optional.empty());
+        return opened.tenants()
+                .find(tenant)
+                .thenCompose(found -> found.map(owner -> opened.databases()
+                                .find(owner.id(), database)
+                                .thenCompose(entry ->
+                                        entry.isPresent() ? opened.tenants().credentials(owner.id()) : none))
+                        .orElse(none))
+                .toCompletableFuture()
+                .join();
+    }
+
+    private ApiSettings apiSettings() throws IOException {
+        ApiSettings plain = ApiSettings.from(
+                node.config(), settings.member().bind(), settings.doors().http());
+        return settings.member().tls().isPresent()
+                ? plain.withTls(IdentitySocketFactory.context(node.pki().gatewayServer(settings.externalHosts())))
+                : plain;
+    }
+
+    private Admission admission() {
+        return new Admission(
+                node.pki().authority().orElseThrow(),
+                settings.secrets(),
+                this::apiUrls,
+                node.resources().blocking());
+    }
+
+    /** The address for connection strings. Every Gateway serves every database, so any of them will do. */
+    private String gatewayAddress() {
+        String configured = settings.doors().gatewayAddress();
+        return configured.isEmpty()
+                ? hosts(Role.GATEWAY).findFirst().orElse(settings.member().host()) + ":"
+                        + settings.doors().gateway()
+                : configured;
+    }
+
+    /** The URLs of all control nodes. This node's comes first, because it is known to be running. */
+    private List<String> apiUrls() {
+        String scheme = settings.member().tls().isPresent() ? "https" : "http";
+        return Stream.concat(Stream.of(settings.member().host()), hosts(Role.CONTROL))
+                .distinct()
+                .map(host -> "%s://%s:%d"
+                        .formatted(
+                                scheme,
+                                host.contains(":") ? "[" + host + "]" : host,
+                                settings.doors().http()))
+                .toList();
+    }
+
+    private Stream<String> hosts(Role role) {
+        Iterable<Member> members = Cluster.get(system).state().getMembers();
+        return StreamSupport.stream(members.spliterator(), false)
+                .filter(member -> member.getRoles().contains(role.word()))
+                .flatMap(member -> member.address().getHost().stream())
+                .sorted();
+    }
+}

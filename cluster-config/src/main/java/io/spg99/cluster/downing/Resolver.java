@@ -18,16 +18,16 @@ final class Resolver extends SplitBrainResolverBase {
 
     private final Cluster cluster = Cluster.get(context().system());
     private final FewestDowned strategy;
-    private final Hearing hearing;
+    private final DowningDelay delay;
 
     Resolver(FiniteDuration stableAfter, FewestDowned strategy) {
         super(stableAfter, strategy);
         this.strategy = strategy;
         Config detector = cluster.settings().FailureDetectorConfig();
-        Duration noticing = detector.getDuration("heartbeat-interval")
+        Duration detectionTime = detector.getDuration("heartbeat-interval")
                 .plus(detector.getDuration("acceptable-heartbeat-pause"))
                 .plusNanos(stableAfter.toNanos());
-        this.hearing = new Hearing(strategy, noticing, System::nanoTime);
+        this.delay = new DowningDelay(strategy, detectionTime, System::nanoTime);
     }
 
     /** Pekko asks this before each decision. */
@@ -35,14 +35,14 @@ final class Resolver extends SplitBrainResolverBase {
     public boolean isResponsible() {
         return super.isResponsible()
                 && (strategy.unreachable().isEmpty()
-                        || hearing.isOver(
+                        || delay.isOver(
                                 Duration.ofNanos(-stableDeadline().timeLeft().toNanos())));
     }
 
     @Override
     public void reachabilityChanged(Reachability reachability) {
         super.reachabilityChanged(reachability);
-        hearing.listen();
+        delay.onReachabilityChanged();
     }
 
     /** Asked by the constructor of what this extends. */

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.apache.pekko.cluster.Reachability;
 import org.junit.jupiter.api.Test;
 
-class HearingTest {
+class DowningDelayTest {
 
     private static final int SELF = 4;
     private static final Duration NOTICING = Duration.ofSeconds(2);
@@ -29,16 +29,16 @@ class HearingTest {
 
     private long nanos;
     private final FewestDowned view = strategy(SELF, Reachability.empty(), ALL);
-    private final Hearing hearing = new Hearing(view, NOTICING, () -> nanos);
+    private final DowningDelay delay = new DowningDelay(view, NOTICING, () -> nanos);
 
     private void hear(Reachability reachability, Collection<Integer> heard) {
         show(view, SELF, allUp(), reachability, heard);
-        hearing.listen();
+        delay.onReachabilityChanged();
     }
 
     private boolean isOverAfter(Duration time) {
         nanos += time.toNanos();
-        return hearing.isOver(Duration.ofNanos(nanos));
+        return delay.isOver(Duration.ofNanos(nanos));
     }
 
     @Test

@@ -117,7 +117,7 @@ public final class ClusterNode {
             directory.writeDevFile(access());
         }
         AtomicBoolean stopping = new AtomicBoolean();
-        ReturnPause pause = new ReturnPause(file.roles());
+        RejoinBackoff backoff = new RejoinBackoff(file.roles());
         while (!stopping.get()) {
             Node node = start(stopping);
             long since = System.nanoTime();
@@ -134,7 +134,7 @@ public final class ClusterNode {
             status.serves(Optional.empty());
             awaitEnd(node.ended());
             if (!stopping.get()) {
-                Duration wait = pause.after(Duration.ofNanos(System.nanoTime() - since));
+                Duration wait = backoff.after(Duration.ofNanos(System.nanoTime() - since));
                 waits("The cluster has gone on without this node, as when its network was away. Starting again %s"
                         .formatted(wait.isZero() ? "…" : "in " + wait.toSeconds() + " s …"));
                 node.stopAllButGateway(Deadline.in(STOP_LIMIT));

@@ -9,11 +9,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class ReturnPauseTest {
+class RejoinBackoffTest {
 
     @Test
     void whoIsExcludedSoonAfterItJoined_waitsLongerEachTime() {
-        ReturnPause pause = new ReturnPause(Set.of(Role.CONTROL, Role.GATEWAY));
+        RejoinBackoff pause = new RejoinBackoff(Set.of(Role.CONTROL, Role.GATEWAY));
         assertEquals(
                 List.of(5L, 10L, 20L, 40L, 60L, 60L),
                 Stream.generate(() -> pause.after(Duration.ofSeconds(10)).toSeconds())
@@ -25,6 +25,6 @@ class ReturnPauseTest {
 
     @Test
     void aGateway_whoseClientsWait_returnsSooner() {
-        assertEquals(Duration.ofSeconds(1), new ReturnPause(Set.of(Role.GATEWAY)).after(Duration.ofSeconds(10)));
+        assertEquals(Duration.ofSeconds(1), new RejoinBackoff(Set.of(Role.GATEWAY)).after(Duration.ofSeconds(10)));
     }
 }

@@ -5,13 +5,14 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * How long a node that the cluster has excluded waits until it joins again. A node that reaches only some of the others is let in by those, and excluded because
- * of the rest; each time the cluster places databases anew. So whoever was a member for a short time only waits, longer each time. A Gateway has
- * no databases, but clients that wait with it: it begins with less.
+ * Computes how long a node that the cluster has removed waits before it joins again. A node that reaches only some
+ * members is admitted by those and removed because of the others, and each time the cluster moves databases. So the
+ * delay doubles after each short membership, and a long membership resets it. A Gateway node has no databases and its
+ * clients wait with it, so its first delay is shorter.
  */
-final class ReturnPause {
+final class RejoinBackoff {
 
-    /** Longer than it takes to find out that a member does not reach all others. */
+    /** This is longer than the cluster takes to detect that a member does not reach all the others. */
     private static final Duration SHORT_MEMBERSHIP = Duration.ofMinutes(1);
 
     private static final Duration FIRST = Duration.ofSeconds(5);
@@ -23,11 +24,11 @@ final class ReturnPause {
     private final Duration first;
     private Duration last = Duration.ZERO;
 
-    ReturnPause(Set<Role> roles) {
+    RejoinBackoff(Set<Role> roles) {
         first = roles.equals(Set.of(Role.GATEWAY)) ? FIRST_OF_GATEWAY : FIRST;
     }
 
-    /** @param membership how long it lasted */
+    /** @param membership how long the node was a member */
     Duration after(Duration membership) {
         if (membership.compareTo(SHORT_MEMBERSHIP) >= 0) {
             last = Duration.ZERO;

@@ -51,7 +51,7 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
                 each(messages, write -> write.copy(each(write.payload(), one -> one.withTimestamp(now))));
         AtomicWrite first = timed.head();
         CompletableFuture<Seq<Try<BoxedUnit>>> written =
-                Patience.untilDone(() -> write(timed, first)).toCompletableFuture();
+                JournalRetry.untilDone(() -> write(timed, first)).toCompletableFuture();
         writing.put(first.persistenceId(), written);
         written.whenComplete((done, failure) -> writing.remove(first.persistenceId(), written));
         return FutureConverters.asScala(written);
@@ -98,7 +98,7 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
     public Future<Object> asyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
         CompletionStage<?> before = writing.getOrDefault(persistenceId, CompletableFuture.completedFuture(null));
         return FutureConverters.asScala(before.handle((done, failure) -> done)
-                .thenCompose(ended -> Patience.untilDone(
+                .thenCompose(ended -> JournalRetry.untilDone(
                         () -> FutureConverters.asJava(journalDao().highestSequenceNr(persistenceId, fromSequenceNr)))));
     }
 
@@ -119,6 +119,6 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
         };
         Supplier<CompletionStage<BoxedUnit>> read = () -> FutureConverters.asJava(
                 super.asyncReplayMessages(persistenceId, next.get(), toSequenceNr, left.get(), counting));
-        return FutureConverters.asScala(Patience.untilDone(read));
+        return FutureConverters.asScala(JournalRetry.untilDone(read));
     }
 }

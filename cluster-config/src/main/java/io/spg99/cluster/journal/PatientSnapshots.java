@@ -21,12 +21,12 @@ public final class PatientSnapshots extends JdbcSnapshotStore {
     @Override
     public Future<Option<SelectedSnapshot>> loadAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
         return FutureConverters.asScala(
-                Patience.untilDone(() -> FutureConverters.asJava(super.loadAsync(persistenceId, criteria))));
+                JournalRetry.untilDone(() -> FutureConverters.asJava(super.loadAsync(persistenceId, criteria))));
     }
 
     @Override
     public Future<BoxedUnit> saveAsync(SnapshotMetadata metadata, Object snapshot) {
         return FutureConverters.asScala(
-                Patience.untilDone(() -> FutureConverters.asJava(super.saveAsync(metadata, snapshot))));
+                JournalRetry.untilDone(() -> FutureConverters.asJava(super.saveAsync(metadata, snapshot))));
     }
 }

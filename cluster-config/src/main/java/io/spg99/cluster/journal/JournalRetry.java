@@ -16,30 +16,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats what cannot be done because the journal's PostgreSQL is away, until it works. There is no limit in time: an actor that is
- * told of a failure stops, and its running database with it. What waits is bounded all the same, as an actor reads or
- * writes one thing at a time.
+ * Retries a journal operation for as long as the journal's PostgreSQL is unavailable. There is no time limit, because
+ * an actor that is told of a failure stops, and its running database stops with it. The number of waiting operations is
+ * still bounded, because an actor reads or writes one thing at a time.
  */
-final class Patience {
+final class JournalRetry {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Patience.class);
+    /** The name is part of each log line, so it does not follow the name of the class. */
+    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.journal.Patience");
 
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
 
-    /** Classes of SQLSTATE that blame what was sent: bad data, a violated constraint, a wrong statement. */
-    private static final List<String> LASTING = List.of("22", "23", "42");
+    /** The SQLSTATE classes that blame the request: bad data, a violated constraint, a wrong statement. */
+    private static final List<String> PERMANENT_ERRORS = List.of("22", "23", "42");
 
-    /** How many wait now, in this process: the first and the last of them are logged. */
+    /** The operations of this process that are waiting now. Only the first and the last of them are logged. */
     private static final AtomicLong WAITING = new AtomicLong();
 
-    private Patience() {}
+    private JournalRetry() {}
 
-    /** Tries until it works, or fails for a reason that time does not cure. */
+    /** Retries until the operation succeeds, or fails with an error that is not transient. */
     static <T> CompletionStage<T> untilDone(Supplier<CompletionStage<T>> attempt) {
         return attempt.get()
-                .exceptionallyCompose(failure -> isPassing(failure)
+                .exceptionallyCompose(failure -> isTransient(failure)
                         ? whileWaiting(failure, () -> again(attempt))
                         : CompletableFuture.failedStage(failure));
     }
@@ -48,7 +49,7 @@ final class Patience {
         return CompletableFuture.supplyAsync(attempt, LATER)
                 .thenCompose(Function.identity())
                 .exceptionallyCompose(
-                        failure -> isPassing(failure) ? again(attempt) : CompletableFuture.failedStage(failure));
+                        failure -> isTransient(failure) ? again(attempt) : CompletableFuture.failedStage(failure));
     }
 
     private static <T> CompletionStage<T> whileWaiting(Throwable reason, Supplier<CompletionStage<T>> work) {
@@ -62,15 +63,15 @@ final class Patience {
         });
     }
 
-    /** True if waiting cures it: PostgreSQL cannot be reached, or finds fault with its own state and not with what it was told. */
-    static boolean isPassing(Throwable failure) {
+    /** An error is transient if PostgreSQL cannot be reached, or blames its own state and not the request. */
+    static boolean isTransient(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof SQLException e) {
                 String state = Objects.requireNonNullElse(e.getSQLState(), "");
-                return LASTING.stream().noneMatch(state::startsWith);
+                return PERMANENT_ERRORS.stream().noneMatch(state::startsWith);
             }
             if (cause instanceof RejectedExecutionException) {
-                return true; // too many wait for a connection already
+                return true; // too many operations are already waiting for a connection
             }
         }
         return false;

@@ -47,13 +47,13 @@ public final class Joining {
                 .orElseThrow(() -> new UserError(
                         "this is no token, or not all of it: 'spg99 token create' prints one, a long word"));
         try (DataDirectory.Locked locked = DataDirectory.lock(file.data())) {
-            new Joining(file, DataDirectory.open(locked, false)).join(new PlatformDoor(token), token);
+            new Joining(file, DataDirectory.open(locked, false)).join(new JoinClient(token), token);
         }
         say.accept("%s has joined, for %s. To start it: spg99 node --config %s"
                 .formatted(file.name(), String.join(", ", file.roleWords()), config));
     }
 
-    private void join(PlatformDoor door, JoinToken token) throws IOException {
+    private void join(JoinClient client, JoinToken token) throws IOException {
         Path known = new IssuedIdentities(directory.pki()).caCertificate();
         if (Files.exists(known) && !Pem.fingerprint(Files.readString(known)).equals(token.fingerprint())) {
             throw new UserError("%s belongs to a node of another platform: name another directory with spg99.node.data"
@@ -63,7 +63,7 @@ public final class Joining {
         for (String name : RoleIdentities.names(file.roles())) {
             requests.put(name, SigningRequest.make());
         }
-        save(requests, door.join(application(token, requests)));
+        save(requests, client.join(application(token, requests)));
     }
 
     private ObjectNode application(JoinToken token, Map<String, SigningRequest> requests) {

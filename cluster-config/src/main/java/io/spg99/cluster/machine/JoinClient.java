@@ -31,10 +31,11 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The API of a platform that this machine is no part of yet. It is known by the fingerprint in the token: the authority's certificate is
- * asked for first, of whoever answers, and only a server that this authority vouches for is told anything.
+ * The HTTP client with which a new machine asks a platform to let it join. It authenticates the platform by the CA
+ * fingerprint in the join token: it first fetches the CA certificate from the still unverified server, and then sends
+ * its request only to a server whose certificate that CA issued.
  */
-final class PlatformDoor {
+final class JoinClient {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -46,7 +47,7 @@ final class PlatformDoor {
 
     private final JoinToken token;
 
-    PlatformDoor(JoinToken token) {
+    JoinClient(JoinToken token) {
         this.token = token;
     }
 

@@ -151,7 +151,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         .tell(new SafekeeperCommand.GetPosition(
                                 timeline, context.getSystem().ignoreRef())));
         context.spawn(
-                Opening.create(known, parts.sleepers()::add, context.getSelf(), seat),
+                StartupScan.create(known, parts.sleepers()::add, context.getSelf(), seat),
                 "opening",
                 DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
         context.getLog()

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class OpeningTest {
+class StartupScanTest {
 
     private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
     private final ManualTime time = ManualTime.get(kit.system());
@@ -56,7 +56,7 @@ class OpeningTest {
 
     @Test
     void givenNoTimelines_thenTheSeatKnowsAtOnce() {
-        kit.spawn(Opening.create(List.of(), timeline -> false, safekeeper.getRef(), seat.getRef()));
+        kit.spawn(StartupScan.create(List.of(), timeline -> false, safekeeper.getRef(), seat.getRef()));
 
         seat.expectMessage(StoreSeat.OPEN);
     }
@@ -64,7 +64,7 @@ class OpeningTest {
     @Test
     void givenOneWithoutAnAnswer_thenTheOthersHaveTheirTurn() {
         List<TimelineId> known = timelines(3);
-        kit.spawn(Opening.create(known, timeline -> false, safekeeper.getRef(), seat.getRef()));
+        kit.spawn(StartupScan.create(known, timeline -> false, safekeeper.getRef(), seat.getRef()));
 
         answer(expectAsked(known.get(0)));
         expectAsked(known.get(1));
@@ -78,7 +78,7 @@ class OpeningTest {
     @Test
     void givenHundreds_thenItRestsBetweenThem() {
         List<TimelineId> known = timelines(250);
-        kit.spawn(Opening.create(known, timeline -> false, safekeeper.getRef(), seat.getRef()));
+        kit.spawn(StartupScan.create(known, timeline -> false, safekeeper.getRef(), seat.getRef()));
 
         for (int number = 0; number < known.size(); number++) {
             TimelineId next = known.get(number);
@@ -93,7 +93,7 @@ class OpeningTest {
     void givenHundreds_thenAllButTheFirstWaitUntilTheNodeHasStarted() {
         List<TimelineId> known = timelines(101);
         TimelineId last = known.getLast();
-        kit.spawn(Opening.create(known, timeline -> !timeline.equals(last), safekeeper.getRef(), seat.getRef()));
+        kit.spawn(StartupScan.create(known, timeline -> !timeline.equals(last), safekeeper.getRef(), seat.getRef()));
 
         // Its rest has begun by then.
         safekeeper.expectNoMessage(Duration.ofMillis(200));
@@ -107,8 +107,8 @@ class OpeningTest {
     @Test
     void givenSomeAtRest_thenOnlyTheOthersAreOpened() {
         List<TimelineId> known = timelines(50);
-        kit.spawn(
-                Opening.create(known, timeline -> !timeline.equals(known.get(7)), safekeeper.getRef(), seat.getRef()));
+        kit.spawn(StartupScan.create(
+                known, timeline -> !timeline.equals(known.get(7)), safekeeper.getRef(), seat.getRef()));
 
         answer(expectAsked(known.get(7)));
 

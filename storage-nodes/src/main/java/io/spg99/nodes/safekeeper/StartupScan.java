@@ -19,65 +19,66 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Looks at each timeline that a Safekeeper had before its start, one after the other: nobody is to wait until it has seen thousands. Those
- * at rest sleep on; of the others the Safekeeper is asked for their position, which opens them. Whoever wants one sooner opens it by
- * any command. Child of {@link Safekeeper} until it is done; reads files, so it has a dispatcher that may block.
+ * Scans the timelines that a Safekeeper finds on its disk at startup, one at a time and in the background, so that no
+ * client waits for a scan of thousands. An inactive timeline stays closed. The scan opens each of the others by asking
+ * the Safekeeper for its position; any other command opens a timeline sooner. This actor is a child of
+ * {@link Safekeeper} until the scan is done. It reads files, so it runs on a dispatcher that may block.
  */
-final class Opening extends AbstractBehavior<Opening.Message> {
+final class StartupScan extends AbstractBehavior<StartupScan.Message> {
 
     sealed interface Message {}
 
     private enum Tick implements Message {
-        /** It is not asked again: its own actor goes on trying. */
+        /** The scan moves on without asking again: the actor of the timeline keeps trying to open it. */
         NO_ANSWER,
-        RESTED
+        PAUSE_OVER
     }
 
     private record Answered(SafekeeperReply reply) implements Message {}
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
 
-    /** So many, then a rest for as long as they took: others want the processors, too. */
-    private static final int AT_A_STRETCH = 100;
+    /** After each batch the scan pauses for as long as the batch took, which leaves CPU time for other work. */
+    private static final int BATCH_SIZE = 100;
 
-    /** After the first stretch: the rest of the node starts meanwhile, and needs all processors. */
-    private static final Duration FIRST_REST = Duration.ofSeconds(3);
+    /** The pause after the first batch is longer, because the rest of the node is starting and needs all CPUs. */
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(3);
 
     private final ActorRef<SafekeeperCommand> safekeeper;
     private final ActorRef<StoreMessage> seat;
     private final TimerScheduler<Message> timers;
     private final ActorRef<SafekeeperReply> answers;
-    private final Predicate<TimelineId> sleeps;
-    private final Deque<TimelineId> left;
-    private int seen;
-    private long began = System.nanoTime();
+    private final Predicate<TimelineId> isInactive;
+    private final Deque<TimelineId> remaining;
+    private int scanned;
+    private long batchStart = System.nanoTime();
 
     /**
-     * @param sleeps whether a timeline need not be opened
-     * @param seat   is told {@link StoreSeat#OPEN} at the end
+     * @param isInactive says whether a timeline may stay closed
+     * @param seat       is sent {@link StoreSeat#OPEN} at the end
      */
     static Behavior<Message> create(
             Collection<TimelineId> known,
-            Predicate<TimelineId> sleeps,
+            Predicate<TimelineId> isInactive,
             ActorRef<SafekeeperCommand> safekeeper,
             ActorRef<StoreMessage> seat) {
-        return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new Opening(context, timers, known, sleeps, safekeeper, seat).next()));
+        return Behaviors.setup(context -> Behaviors.withTimers(
+                timers -> new StartupScan(context, timers, known, isInactive, safekeeper, seat).next()));
     }
 
-    private Opening(
+    private StartupScan(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             Collection<TimelineId> known,
-            Predicate<TimelineId> sleeps,
+            Predicate<TimelineId> isInactive,
             ActorRef<SafekeeperCommand> safekeeper,
             ActorRef<StoreMessage> seat) {
         super(context);
-        this.sleeps = sleeps;
+        this.isInactive = isInactive;
         this.timers = timers;
         this.safekeeper = safekeeper;
         this.seat = seat;
-        this.left = new ArrayDeque<>(known);
+        this.remaining = new ArrayDeque<>(known);
         this.answers = context.messageAdapter(SafekeeperReply.class, Answered::new);
     }
 
@@ -87,31 +88,31 @@ final class Opening extends AbstractBehavior<Opening.Message> {
     }
 
     private Behavior<Message> onMessage(Message message) {
-        if (message == Tick.RESTED) {
-            began = System.nanoTime();
+        if (message == Tick.PAUSE_OVER) {
+            batchStart = System.nanoTime();
             return next();
         }
         timers.cancel(Tick.NO_ANSWER);
-        return seen % AT_A_STRETCH == 0 ? rest() : next();
+        return scanned % BATCH_SIZE == 0 ? pause() : next();
     }
 
-    private Behavior<Message> rest() {
-        Duration worked = Duration.ofNanos(System.nanoTime() - began);
-        timers.startSingleTimer(Tick.RESTED, seen == AT_A_STRETCH ? FIRST_REST : worked);
+    private Behavior<Message> pause() {
+        Duration worked = Duration.ofNanos(System.nanoTime() - batchStart);
+        timers.startSingleTimer(Tick.PAUSE_OVER, scanned == BATCH_SIZE ? FIRST_PAUSE : worked);
         return this;
     }
 
     private Behavior<Message> next() {
-        while (!left.isEmpty()) {
-            TimelineId timeline = left.remove();
-            seen++;
-            if (!sleeps.test(timeline)) {
+        while (!remaining.isEmpty()) {
+            TimelineId timeline = remaining.remove();
+            scanned++;
+            if (!isInactive.test(timeline)) {
                 timers.startSingleTimer(Tick.NO_ANSWER, ANSWER_LIMIT);
                 safekeeper.tell(new SafekeeperCommand.GetPosition(timeline, answers));
                 return this;
             }
-            if (seen % AT_A_STRETCH == 0) {
-                return rest();
+            if (scanned % BATCH_SIZE == 0) {
+                return pause();
             }
         }
         seat.tell(StoreSeat.OPEN);

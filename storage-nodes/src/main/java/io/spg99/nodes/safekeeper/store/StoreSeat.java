@@ -3,7 +3,7 @@ package io.spg99.nodes.safekeeper.store;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.Sleepers;
-import io.spg99.nodes.safekeeper.store.SeatClaim.Standing;
+import io.spg99.nodes.safekeeper.store.MemberIdClaim.Standing;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
@@ -86,9 +86,9 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     /** Who this store is, for any thread. */
     public static final class SeatOf {
-        private final SeatClaim claim;
+        private final MemberIdClaim claim;
 
-        private SeatOf(SeatClaim claim) {
+        private SeatOf(MemberIdClaim claim) {
             this.claim = claim;
         }
 
@@ -103,7 +103,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         }
     }
 
-    private final SeatClaim claim;
+    private final MemberIdClaim claim;
     private final Home home;
     private final TimerScheduler<StoreMessage> timers;
     private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
@@ -136,7 +136,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
      * @param atOnce takes the seat of a store that is gone even while another one is being filled
      */
     public static SeatOf open(Path directory, SafekeeperId seat, boolean used, boolean atOnce) throws IOException {
-        return new SeatOf(SeatClaim.open(directory, seat, used, atOnce, System.nanoTime()));
+        return new SeatOf(MemberIdClaim.open(directory, seat, used, atOnce, System.nanoTime()));
     }
 
     public static Behavior<StoreMessage> create(Home home) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.nodes.safekeeper.store.SeatClaim.Standing;
+import io.spg99.nodes.safekeeper.store.MemberIdClaim.Standing;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which store has a Safekeeper's seat, over real directories; time is a number. */
-class SeatClaimTest {
+class MemberIdClaimTest {
 
     private static final SafekeeperId SK1 = SafekeeperId.ALL.get(0);
     private static final SafekeeperId SK2 = SafekeeperId.ALL.get(1);
@@ -27,16 +27,16 @@ class SeatClaimTest {
     private final class Store {
         private final SafekeeperId seat;
         private final Path directory;
-        private SeatClaim claim;
+        private MemberIdClaim claim;
 
         Store(SafekeeperId seat, String directory, boolean used) throws IOException {
             this.seat = seat;
             this.directory = Files.createDirectories(root.resolve(directory));
-            this.claim = SeatClaim.open(this.directory, seat, used, false, now);
+            this.claim = MemberIdClaim.open(this.directory, seat, used, false, now);
         }
 
         void restart() throws IOException {
-            claim = SeatClaim.open(directory, seat, true, false, now);
+            claim = MemberIdClaim.open(directory, seat, true, false, now);
         }
 
         Standing look() throws IOException {
@@ -201,7 +201,7 @@ class SeatClaimTest {
     void givenTwoEmptyOnes_whenTheyWantTheSameSeat_thenOneGetsIt() throws IOException {
         Store one = new Store(SK1, "one", false);
         Store two = new Store(SK1, "two", false);
-        pass(SeatClaim.SILENCE);
+        pass(MemberIdClaim.SILENCE);
         one.claim.hear(second.claim.store(), second.claim.seats(), false, now);
         one.claim.hear(third.claim.store(), third.claim.seats(), false, now);
         two.claim.hear(second.claim.store(), second.claim.seats(), false, now);

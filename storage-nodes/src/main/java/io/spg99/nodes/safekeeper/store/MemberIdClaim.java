@@ -13,28 +13,28 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether this store has its Safekeeper's seat. All decisions of {@link StoreSeat}, apart from the actor and the clock; what is decided
- * is on the disk first.
+ * Decides whether this data directory (a "store") holds its Safekeeper ID (a "seat"). It makes every decision of
+ * {@link StoreSeat}, without an actor or a clock, and writes each decision to disk before returning it.
  *
  * <pre>
- * a store that      and its seat            then
- * had the seat      is its own              has it
- *                   is another's by now     is replaced, for ever
- * is new            nobody ever had         takes it, once another Safekeeper agrees
- *                   is held, who has it     waits
- *                     answers
- *                   is held by one that     takes it in the next turn, if both others have everything; has it once both have that on
- *                     is silent               their disks
+ * this store   its ID                       result
+ * held the ID  is still its own             it holds the ID
+ *              now belongs to another       it is replaced, permanently
+ * is new       has never been held          it takes the ID once one other Safekeeper agrees
+ *              has a holder that answers    it waits
+ *              has a holder that is silent  it claims the ID for the next turn if both other Safekeepers have all
+ *                                           timelines, and holds it once both have written the claim to disk
  * </pre>
  *
- * Both: so of any two Safekeepers that a writer could still find with the former store among them, the other one knows better.
+ * <p>A replacement needs both other Safekeepers, so that every quorum that includes the former store also includes a
+ * Safekeeper that knows of its replacement.
  */
-final class SeatClaim {
+final class MemberIdClaim {
 
-    /** Where a store stands. */
+    /** The state of the claim. */
     sealed interface Standing {
 
-        /** @param name under which it answers */
+        /** @param name the name under which the store answers */
         record Seated(SafekeeperId name) implements Standing {}
 
         record Waiting(String why) implements Standing {}
@@ -42,10 +42,10 @@ final class SeatClaim {
         record Replaced(SafekeeperId by) implements Standing {}
     }
 
-    /** What another store said last. */
-    private record Heard(Seats seats, boolean lacks, long at) {}
+    /** The latest report of another store. */
+    private record PeerReport(Seats seats, boolean lacks, long at) {}
 
-    /** Who is asked answers sooner. */
+    /** A running store answers sooner than this. */
     static final Duration SILENCE = Duration.ofSeconds(3);
 
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -57,12 +57,12 @@ final class SeatClaim {
     private final boolean atOnce;
     private final long began;
 
-    /** By store. */
-    private final Map<String, Heard> heard = new HashMap<>();
+    /** The key is the name of the store. */
+    private final Map<String, PeerReport> reports = new HashMap<>();
 
     private volatile StoreFile.Content content;
 
-    private SeatClaim(Path directory, SafekeeperId seat, boolean atOnce, long now, StoreFile.Content content) {
+    private MemberIdClaim(Path directory, SafekeeperId seat, boolean atOnce, long now, StoreFile.Content content) {
         this.directory = directory;
         this.seat = seat;
         this.atOnce = atOnce;
@@ -71,14 +71,14 @@ final class SeatClaim {
     }
 
     /**
-     * Reads who this is. A directory that was never asked gets a name of its own; if it has timelines, an earlier version has used it, and
-     * it had the seat.
+     * Reads the identity of the directory. A directory without one gets a new, random name. If such a directory has
+     * timelines, an earlier version used it, and it holds the ID.
      *
-     * @param used   it has timelines
-     * @param atOnce takes the seat of a silent store even while another is being filled
+     * @param used   whether the directory has timelines
+     * @param atOnce whether to take the ID of a silent store even while another store is being refilled
      * @param now    in nanoseconds
      */
-    static SeatClaim open(Path directory, SafekeeperId seat, boolean used, boolean atOnce, long now)
+    static MemberIdClaim open(Path directory, SafekeeperId seat, boolean used, boolean atOnce, long now)
             throws IOException {
         if (!StoreFile.isIn(directory)) {
             byte[] name = new byte[NAME_BYTES];
@@ -87,7 +87,7 @@ final class SeatClaim {
             Seats seats = used ? Seats.NONE.with(new Holder(seat, 1, store, true)) : Seats.NONE;
             StoreFile.write(directory, new StoreFile.Content(store, used ? 1 : 0, seats));
         }
-        return new SeatClaim(directory, seat, atOnce, now, StoreFile.read(directory));
+        return new MemberIdClaim(directory, seat, atOnce, now, StoreFile.read(directory));
     }
 
     SafekeeperId seat() {
@@ -98,12 +98,12 @@ final class SeatClaim {
         return content.store();
     }
 
-    /** For any thread. */
+    /** Any thread may call this. */
     Seats seats() {
         return content.seats();
     }
 
-    /** The name that it answers under, if it has the seat. For any thread. */
+    /** The name under which this store answers if it holds the ID. Any thread may call this. */
     SafekeeperId name() {
         return own().filter(this::isMe).map(Holder::name).orElse(seat);
     }
@@ -124,13 +124,13 @@ final class SeatClaim {
         }
     }
 
-    /** Another store says what it has on its disk. */
+    /** Records what another store reports to have on its disk. */
     void hear(String store, Seats theirs, boolean lacks, long now) throws IOException {
         write(content.seated(), content.seats().merge(theirs));
-        heard.put(store, new Heard(theirs, lacks, now));
+        reports.put(store, new PeerReport(theirs, lacks, now));
     }
 
-    /** It has been given everything. */
+    /** Records that this store has received all timelines. */
     void setWhole() throws IOException {
         Optional<Holder> own = own().filter(this::isMe);
         if (own.isPresent()) {
@@ -143,18 +143,18 @@ final class SeatClaim {
         return own().filter(this::isMe).filter(Holder::whole).isPresent();
     }
 
-    /** Looks where it stands, and may claim the seat. */
+    /** Returns the state of the claim, after advancing it by one step if that is possible. */
     Standing look(long now) throws IOException {
         Optional<Holder> own = own();
         if (content.seated() > 0) {
             if (own.isPresent() && !isMe(own.get())) {
                 return new Standing.Replaced(own.get().name());
             }
-            // Should it have been replaced meanwhile it hears so soon. Until then it does no harm: the others name its
-            // successor.
+            // If this store was replaced meanwhile, it will soon be told. Until then it does no harm, because the
+            // other Safekeepers name its successor.
             return new Standing.Seated(name());
         }
-        if (heard.isEmpty()) {
+        if (reports.isEmpty()) {
             return new Standing.Waiting("no other Safekeeper is there");
         }
         if (own.isEmpty()) {
@@ -168,13 +168,16 @@ final class SeatClaim {
         return new Standing.Waiting("takes its seat in turn " + turn);
     }
 
-    /** The first of a seat needs one other to agree: then none that comes later finds two who know of nobody. */
+    /**
+     * The first holder of an ID needs only one other store to agree: a later claimant can then no longer find two
+     * stores that know of no holder.
+     */
     private Standing confirm(Holder mine) throws IOException {
         int agree = 0;
         for (Holder other : others()) {
-            Heard said = heard.get(other.store());
+            PeerReport report = reports.get(other.store());
             Optional<Holder> theirs =
-                    said == null ? Optional.empty() : said.seats().of(seat);
+                    report == null ? Optional.empty() : report.seats().of(seat);
             if (theirs.filter(mine::isSameAs).isPresent()) {
                 agree++;
             } else if (theirs.isPresent() && theirs.get().turn() == mine.turn()) {
@@ -188,7 +191,7 @@ final class SeatClaim {
         return new Standing.Seated(mine.name());
     }
 
-    /** Two new ones at once: one of them asks for the next turn, the other finds it held. */
+    /** Two new stores claimed the same turn: one of them claims the next turn, and the other finds the ID held. */
     private Standing contested(Holder mine, Holder theirs) throws IOException {
         if (mine.turn() > 1 && mine.store().compareTo(theirs.store()) > 0) {
             return claim(mine.turn() + 1);
@@ -229,12 +232,12 @@ final class SeatClaim {
     }
 
     private boolean lacks(Holder holder) {
-        Heard said = heard.get(holder.store());
-        return said != null && said.lacks();
+        PeerReport report = reports.get(holder.store());
+        return report != null && report.lacks();
     }
 
     private boolean isThere(Holder holder, long now) {
-        Heard said = heard.get(holder.store());
-        return said != null && now - said.at() < SILENCE.toNanos();
+        PeerReport report = reports.get(holder.store());
+        return report != null && now - report.at() < SILENCE.toNanos();
     }
 }

@@ -42,7 +42,7 @@ final class ApplyCommand {
     }
 
     private static void run(Call call) throws IOException {
-        WantedState wanted = WantedState.read(call.caller(), call.required("--file"));
+        DesiredState wanted = DesiredState.read(call.caller(), call.required("--file"));
         if (call.has("--prune") && wanted.tenants().isEmpty()) {
             throw Failure.failed("the file names no tenant: --prune would delete everything there is");
         }
@@ -86,10 +86,10 @@ final class ApplyCommand {
         }
     }
 
-    private static List<Change> differences(Api api, WantedState wanted, boolean prune) {
+    private static List<Change> differences(Api api, DesiredState wanted, boolean prune) {
         Map<String, Json> tenants = byName(api.all("/v2/tenants"));
         List<Change> changes = new ArrayList<>();
-        for (WantedState.Tenant tenant : wanted.tenants()) {
+        for (DesiredState.Tenant tenant : wanted.tenants()) {
             String path = Api.path("v2", "tenants", tenant.name());
             Map<String, Json> databases = Map.of();
             if (tenants.containsKey(tenant.name())) {
@@ -98,12 +98,12 @@ final class ApplyCommand {
                 Json body = Json.object().with("name", tenant.name());
                 changes.add(new Change("create", tenant.name(), "", "POST", "/v2/tenants", body));
             }
-            for (WantedState.Database database : tenant.databases()) {
+            for (DesiredState.Database database : tenant.databases()) {
                 difference(tenant.name(), database, databases.get(database.name()), changes);
             }
             if (prune) {
                 List<String> named = tenant.databases().stream()
-                        .map(WantedState.Database::name)
+                        .map(DesiredState.Database::name)
                         .toList();
                 databases.keySet().stream()
                         .filter(name -> !named.contains(name))
@@ -113,7 +113,7 @@ final class ApplyCommand {
         }
         if (prune) {
             List<String> named =
-                    wanted.tenants().stream().map(WantedState.Tenant::name).toList();
+                    wanted.tenants().stream().map(DesiredState.Tenant::name).toList();
             tenants.keySet().stream().filter(name -> !named.contains(name)).forEach(name -> {
                 String path = Api.path("v2", "tenants", name);
                 List<String> lost = List.copyOf(byName(api.all(path + "/dbs")).keySet());
@@ -129,7 +129,7 @@ final class ApplyCommand {
     }
 
     private static void difference(
-            String tenant, WantedState.Database wanted, @Nullable Json found, List<Change> changes) {
+            String tenant, DesiredState.Database wanted, @Nullable Json found, List<Change> changes) {
         String name = tenant + "/" + wanted.name();
         String list = Api.path("v2", "tenants", tenant, "dbs");
         Json body = Json.object();

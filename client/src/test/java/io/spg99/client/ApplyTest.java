@@ -114,16 +114,16 @@ class ApplyTest {
             })
     void aFileIsReadAsPeopleTypeIt(String file) {
         assertEquals(
-                new WantedState(List.of(new WantedState.Tenant(
-                        "a", List.of(new WantedState.Database("b", Map.of("size", Json.of("L2"))))))),
-                WantedState.parse(file.getBytes(StandardCharsets.UTF_8)));
+                new DesiredState(List.of(new DesiredState.Tenant(
+                        "a", List.of(new DesiredState.Database("b", Map.of("size", Json.of("L2"))))))),
+                DesiredState.parse(file.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test
     void aFileOfWindowsPowerShellIsReadToo() {
         assertEquals(
-                List.of(new WantedState.Tenant("a", List.of())),
-                WantedState.parse("\uFEFFtenants: [a]\r\n".getBytes(StandardCharsets.UTF_16LE))
+                List.of(new DesiredState.Tenant("a", List.of())),
+                DesiredState.parse("\uFEFFtenants: [a]\r\n".getBytes(StandardCharsets.UTF_16LE))
                         .tenants());
     }
 
@@ -145,7 +145,7 @@ class ApplyTest {
     void whatCannotBeMeantIsRefusedWithItsLine(String file, String message) {
         Failure failure = assertThrows(
                 Failure.class,
-                () -> WantedState.parse(
+                () -> DesiredState.parse(
                         file.replace("\\n", "\n").replace("\\t", "\t").getBytes(StandardCharsets.UTF_8)));
         assertTrue(String.valueOf(failure.getMessage()).contains(message), failure.getMessage());
     }

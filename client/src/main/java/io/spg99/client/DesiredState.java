@@ -27,10 +27,11 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * What the file of {@code spg99 apply} wants to be there. It is read as people type it: with tabs, a byte order mark, Windows' line
- * ends, lists or maps. What cannot be meant is refused with its line, before anything is done.
+ * The tenants and databases that the file of {@code spg99 apply} declares. The parser accepts files as people type
+ * them: with tabs, a byte order mark, Windows line ends, and lists or maps. It rejects an invalid file, naming the
+ * line, before anything is changed.
  */
-record WantedState(List<Tenant> tenants) {
+record DesiredState(List<Tenant> tenants) {
 
     /** Of the file, and of the API. */
     static final List<String> SETTINGS =
@@ -50,7 +51,7 @@ record WantedState(List<Tenant> tenants) {
     /** A mapping or a name in the file, and where it is. */
     private record Entry(String name, Node content, int line) {}
 
-    static WantedState parse(byte[] file) {
+    static DesiredState parse(byte[] file) {
         String text = spaced(decode(file));
         Node root;
         try {
@@ -75,7 +76,7 @@ record WantedState(List<Tenant> tenants) {
         for (Entry tenant : entries(tenants, "tenant")) {
             found.add(new Tenant(tenant.name(), databases(tenant)));
         }
-        return new WantedState(List.copyOf(found));
+        return new DesiredState(List.copyOf(found));
     }
 
     private static String decode(byte[] file) {
@@ -264,7 +265,7 @@ record WantedState(List<Tenant> tenants) {
     }
 
     /** From a file, or with {@code -} from standard input. */
-    static WantedState read(Caller caller, String file) throws IOException {
+    static DesiredState read(Caller caller, String file) throws IOException {
         byte[] bytes;
         if (file.equals("-")) {
             bytes = caller.in().readNBytes(Api.MAX_ANSWER_BYTES);

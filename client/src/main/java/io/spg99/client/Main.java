@@ -35,7 +35,7 @@ public final class Main {
                         Stream.of(Dsn.command()),
                         ProgramCommands.all().stream(),
                         Stream.of(Events.command()),
-                        InsideCommands.all().stream(),
+                        MonitoringCommands.all().stream(),
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),
                         Stream.of(ApplyCommand.command()),

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What goes on inside of databases: {@code top}, {@code queries}, {@code logs}. Looking never wakes one. */
-final class InsideCommands {
+/** The commands that monitor databases: {@code top}, {@code queries} and {@code logs}. They never wake a database. */
+final class MonitoringCommands {
 
     private static final String DEFAULT_SINCE = "1h";
 
@@ -24,7 +24,7 @@ final class InsideCommands {
         "CALLS=calls", "TOTAL MS=total_ms", "MEAN MS=mean_ms", "ROWS=rows", "BLOCKS READ=blocks_read", "QUERY=query"
     };
 
-    private InsideCommands() {}
+    private MonitoringCommands() {}
 
     static List<Command> all() {
         return List.of(
@@ -32,11 +32,11 @@ final class InsideCommands {
                         "top",
                         "[TENANT/DB]",
                         "The databases that are awake, or one's newest figures; on a terminal again and again.",
-                        InsideCommands::top),
-                Command.of("queries", "TENANT/DB", "Statements, and what they took.", InsideCommands::queries)
+                        MonitoringCommands::top),
+                Command.of("queries", "TENANT/DB", "Statements, and what they took.", MonitoringCommands::queries)
                         .option("--running", "Those that run now.")
                         .option("--cancel ID", "Ends the one with this id that runs."),
-                Command.of("logs", "TENANT/DB", "What its server has logged.", InsideCommands::logs)
+                Command.of("logs", "TENANT/DB", "What its server has logged.", MonitoringCommands::logs)
                         .option("-f, --follow", "Go on with what comes, until Ctrl-C.")
                         .option("--grep TEXT", "Only lines with this text.")
                         .option("--since TIME", "From then on: a time, or how long ago (default: 1h)."));
@@ -140,7 +140,9 @@ final class InsideCommands {
         call.output()
                 .list(
                         call.output().isTable()
-                                ? rows.stream().map(InsideCommands::shortened).toList()
+                                ? rows.stream()
+                                        .map(MonitoringCommands::shortened)
+                                        .toList()
                                 : rows,
                         running ? RUNNING : STATISTICS);
     }

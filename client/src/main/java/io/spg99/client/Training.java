@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Runs the commands that are used most against a server that knows one answer, in this process: the launcher has the JVM record which
- * classes that takes, and every later start finds them ready. No platform has to run for it.
+ * The training run for the client's class archive: runs the most common commands against a stub server in this process.
+ * The launcher has the JVM record the classes that this loads, so that later starts are faster. No platform needs to be
+ * running.
  */
 public final class Training {
 

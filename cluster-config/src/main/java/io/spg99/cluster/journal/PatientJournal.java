@@ -23,11 +23,12 @@ import scala.runtime.BoxedUnit;
 import scala.util.Try;
 
 /**
- * pekko-persistence-jdbc's journal, but one that waits while its PostgreSQL is away instead of failing: Pekko stops an actor whose
- * event could not be written.
+ * A journal plugin that retries: pekko-persistence-jdbc's journal, but it waits while its PostgreSQL is unavailable
+ * instead of failing. Pekko would stop an actor whose event could not be written.
  *
- * <p>A write whose connection is lost may have been carried out. It is repeated all the same, and refused then, as its number is
- * taken: by itself, which is success, or by another life of the actor, which is what that key is there to find out.
+ * <p>A write whose connection was lost may have succeeded. It is retried all the same, and is then rejected because its
+ * sequence number is taken. If the write itself took the number, that is a success. If another incarnation of the actor
+ * took it, that is the conflict which the key exists to detect.
  */
 public final class PatientJournal extends JdbcAsyncWriteJournal {
 

@@ -10,7 +10,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 import scala.runtime.BoxedUnit;
 
-/** As {@link PatientJournal}, for the snapshots of the actors' states. */
+/** A snapshot store plugin that retries while its PostgreSQL is unavailable, as {@link PatientJournal} does. */
 public final class PatientSnapshots extends JdbcSnapshotStore {
 
     /** Called by Pekko, with the plugin's own settings. */

@@ -35,20 +35,23 @@ import org.apache.pekko.cluster.typed.Down;
 import org.apache.pekko.cluster.typed.Join;
 
 /**
- * Who begins the cluster when there is none, as after all of it was off. Pekko leaves that to the first seed alone: without that machine nobody could begin, and
- * with its network away, or too slow to be let in in time, it would begin a second cluster.
+ * Bootstraps the cluster: decides which control node forms it when there is none, as after a complete shutdown. Pekko
+ * leaves that to the first seed node alone. Without that machine no cluster could form, and if it were cut off or too
+ * slow to be admitted, it would form a second cluster.
  *
  * <pre>
- * a control node that has not joined asks all others to let it in, and whether they are in a cluster
- *   one is                                                                   -> it goes on asking
- *   none is, all are there, and it is the first of them                      -> it begins
- *   none is, most are there for some time, and it is the first of these      -> it begins
+ * A control node that has not joined asks all the others to admit it, and whether they are in a cluster:
+ *   one of them is                                                        -> it keeps asking
+ *   none is, all are reachable, and it is the first of them               -> it forms the cluster
+ *   none is, most are reachable for some time, and it is first of these   -> it forms the cluster
  * </pre>
  *
- * Which there were is in a file: one line for each. Those that the settings do not name any more do not count. Who knows of none has never been in a cluster, and
- * begins one only as the first in everybody's settings.
+ * <p>A file lists the control nodes that have been members, one per line. Those that the settings no longer name do not
+ * count. A node whose list is empty has never been in a cluster, and forms one only if it is the first seed node.
  *
- * <p>Should there be two clusters after all, the one with fewer of the control nodes ends, and its nodes join the other.
+ * <p>If two clusters form after all, the one with fewer control nodes ends, and its nodes join the other.
+ *
+ * <p>This class cannot be renamed: {@link Question} and {@link Answer} travel between nodes under their class names.
  */
 final class Beginning extends AbstractBehavior<Beginning.Message> {
 

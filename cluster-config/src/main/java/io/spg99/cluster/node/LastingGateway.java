@@ -14,8 +14,8 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The Gateway of a process. It and its clients outlive the node's membership: when the cluster has excluded the node, which joins again with
- * another ActorSystem, they go on in that one.
+ * Holds the Gateway of a process across restarts of the node's ActorSystem. When the cluster has removed the node and
+ * it joins again with a new ActorSystem, the Gateway and its clients continue in that one.
  */
 public final class LastingGateway {
 

@@ -25,9 +25,10 @@ public record NodeSettings(
         Secrets secrets) {
 
     /**
-     * Where others find what is here; 0 for any port.
+     * The ports that this node listens on; 0 means any free port.
      *
-     * @param gatewayAddress {@code host:port} of the Gateways, as it is in DSNs; empty: of one that is in the cluster
+     * @param gatewayAddress the {@code host:port} of the Gateways as it appears in connection strings; if empty, the
+     *     address of a Gateway in the cluster is used
      */
     public record Doors(int http, int gateway, String gatewayAddress, int wal) {
 

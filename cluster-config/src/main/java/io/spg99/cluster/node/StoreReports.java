@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
-/** What the Safekeepers' stores say of themselves, wherever they run. */
+/** Collects the status reports that Safekeepers send about their data directories, on whichever nodes they run. */
 final class StoreReports {
 
     /** They say it every two seconds. */

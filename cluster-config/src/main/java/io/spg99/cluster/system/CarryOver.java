@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings journal and catalog of an {@link EarlierJournal} into the system database. All of it is one transaction, whose last word is
- * that it was done: killed at any point it is begun again. The earlier files are only read, and go at the next start that finds the
- * new ones in use.
+ * Migrates the journal and the catalog of an {@link EarlierJournal} into the system database. The migration is one
+ * transaction, whose last statement records its completion, so an interrupted migration starts again from the
+ * beginning. The old files are only read. They are deleted at the next start that finds the new ones in use.
  */
 public final class CarryOver {
 

@@ -4,8 +4,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What takes seconds to make, is the same for all platforms of one installation, and holds no secret: made once, in a directory that the
- * system property {@code spg99.prepared} names. Without that property everybody makes it for himself.
+ * The cache of files that all platforms of one installation share: they take seconds to make and hold no secret. They
+ * are made once, in the directory that the system property {@code spg99.prepared} names. Without that property each
+ * platform makes its own.
  */
 public final class Prepared {
 

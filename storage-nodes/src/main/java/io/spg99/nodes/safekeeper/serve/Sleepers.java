@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Timelines that were at rest when their Safekeeper started, and that nobody has used since. They have no actor and no buffers: thousands
- * of databases sleep. For any thread.
+ * The inactive timelines of a Safekeeper: those that were idle when it started and have not been used since. They have
+ * no actor and no buffers, because there may be thousands of them. Any thread may use this class.
  */
 public final class Sleepers {
 

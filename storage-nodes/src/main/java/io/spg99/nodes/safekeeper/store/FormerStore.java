@@ -8,7 +8,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
-/** All that a store does that was replaced, for as long as it runs: it says so, in case somebody looks for it. */
+/**
+ * The only remaining activity of a Safekeeper that was replaced: it keeps reporting that fact for as long as it runs,
+ * in case an operator looks for it.
+ */
 final class FormerStore {
 
     /** Whoever listens forgets what is not repeated. */

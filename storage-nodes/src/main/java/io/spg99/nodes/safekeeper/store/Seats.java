@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which store has each of the three seats, as far as one of them knows. It only learns: {@link #merge} takes the later holder of a seat,
- * so that all come to know the same in whatever order they hear of it.
+ * The assignment of the three Safekeeper IDs ("seats") to data directories ("stores"), as one Safekeeper knows it.
+ * {@link #merge} keeps the later holder of each ID, so all Safekeepers converge whatever the order of their messages.
  */
 public record Seats(List<Holder> holders) {
 

@@ -12,8 +12,9 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * What a store knows of itself and of the seats: a line of JSON, and its CRC-32C in the next. It is replaced whole, and on the disk before
- * anybody is told of what it says.
+ * The membership file of a Safekeeper's data directory: the directory's name and the holders of the Safekeeper IDs, as
+ * a line of JSON followed by a line with its CRC-32C. The file is replaced atomically, and is durable before its
+ * content is reported to another Safekeeper.
  */
 final class StoreFile {
 

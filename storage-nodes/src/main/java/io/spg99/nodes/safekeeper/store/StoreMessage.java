@@ -8,7 +8,8 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * What the stores of Safekeepers say to each other.
+ * The membership and refill messages between Safekeepers. A "store" is the data directory of a Safekeeper, and a "seat"
+ * is its ID.
  *
  * <pre>
  * Hello    -> Hello      who has the seats; now and then, and whenever that changes

@@ -35,8 +35,10 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * Finds out, with the other Safekeepers, whether this store has its seat; lists the Safekeeper for everybody once it has, and has it filled.
- * Child of the Safekeeper, which serves nobody any more when this ends: the store was replaced.
+ * Manages the membership of one Safekeeper: agrees with the other two on whether this data directory ("store") holds
+ * its Safekeeper ID ("seat"). Once it does, this actor registers the Safekeeper with the receptionist and has it
+ * refilled. It is a child of the Safekeeper, which stops serving when this actor ends, because the directory was
+ * replaced.
  */
 public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 

@@ -2,15 +2,14 @@ package io.spg99.cluster.files;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 
-/** Writes small files atomically and durably: after a crash there is the old content or the new, whole. */
+/**
+ * Writes a node's own small files, such as keys and certificates, with the right permissions.
+ * {@link io.spg99.storage.file.DurableFiles} makes each write atomic and durable.
+ */
 public final class DurableFiles {
 
     private DurableFiles() {}
@@ -39,24 +38,7 @@ public final class DurableFiles {
     }
 
     private static void write(Path file, byte[] content, String mode) throws IOException {
-        Path directory = file.toAbsolutePath().getParent();
-        Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-        Files.deleteIfExists(temporary);
-        try (FileChannel channel = FileChannel.open(
-                temporary,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)))) {
-            ByteBuffer buffer = ByteBuffer.wrap(content);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
-            }
-            channel.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (directory != null) {
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
-        }
+        io.spg99.storage.file.DurableFiles.replace(
+                file, ByteBuffer.wrap(content), PosixFilePermissions.fromString(mode));
     }
 }

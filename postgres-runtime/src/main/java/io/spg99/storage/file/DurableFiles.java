@@ -9,6 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 
 /** The few steps that make a file, or its name, durable. All of them block. */
 public final class DurableFiles {
@@ -45,7 +49,12 @@ public final class DurableFiles {
 
     /** Writes a new file and makes its content durable; its name is durable only after {@link #syncDirectory}. */
     public static void write(Path file, ByteBuffer content) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        writeNew(file, content);
+    }
+
+    private static void writeNew(Path file, ByteBuffer content, FileAttribute<?>... attributes) throws IOException {
+        try (FileChannel channel =
+                FileChannel.open(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
             while (content.hasRemaining()) {
                 channel.write(content);
             }
@@ -59,9 +68,19 @@ public final class DurableFiles {
      * @throws AtomicMoveNotSupportedException on a file system that cannot rename atomically
      */
     public static void replace(Path file, ByteBuffer content) throws IOException {
+        writeAndRename(file, content);
+    }
+
+    /** Like {@link #replace(Path, ByteBuffer)}; the new file is created with these permissions, less the umask. */
+    public static void replace(Path file, ByteBuffer content, Set<PosixFilePermission> permissions) throws IOException {
+        writeAndRename(file, content, PosixFilePermissions.asFileAttribute(permissions));
+    }
+
+    private static void writeAndRename(Path file, ByteBuffer content, FileAttribute<?>... attributes)
+            throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary);
-        write(temporary, content);
+        writeNew(temporary, content, attributes);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {

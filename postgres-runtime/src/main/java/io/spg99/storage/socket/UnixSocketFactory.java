@@ -1,13 +1,11 @@
 package io.spg99.storage.socket;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
-import javax.net.SocketFactory;
 
 /** Lets PgJDBC connect to a Unix socket: {@code socketFactory} is this class, {@code socketFactoryArg} the socket's path. */
-public final class UnixSocketFactory extends SocketFactory {
+public final class UnixSocketFactory extends JdbcSocketFactory {
 
     private final Path path;
 
@@ -18,25 +16,5 @@ public final class UnixSocketFactory extends SocketFactory {
     @Override
     public Socket createSocket() throws IOException {
         return new UnixSocket(path);
-    }
-
-    @Override
-    public Socket createSocket(String host, int port) throws IOException {
-        return createSocket();
-    }
-
-    @Override
-    public Socket createSocket(String host, int port, InetAddress local, int localPort) throws IOException {
-        return createSocket();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port) throws IOException {
-        return createSocket();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort) throws IOException {
-        return createSocket();
     }
 }

@@ -1,18 +1,17 @@
 package io.spg99.storage.replication;
 
+import io.spg99.storage.socket.JdbcSocketFactory;
 import io.spg99.storage.socket.UnixSocket;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
-import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Hands the TCP socket that PgJDBC makes under its TLS socket, or its Unix socket, to the thread that opens the connection:
  * with it the connection can be cut from another thread without waiting for PgJDBC's lock.
  */
-public final class TappedSocketFactory extends SocketFactory {
+public final class TappedSocketFactory extends JdbcSocketFactory {
 
     private static final ThreadLocal<@Nullable Socket> LAST = new ThreadLocal<>();
 
@@ -38,26 +37,7 @@ public final class TappedSocketFactory extends SocketFactory {
     }
 
     @Override
-    public Socket createSocket(String host, int port) throws IOException {
-        throw connectsItself();
-    }
-
-    @Override
-    public Socket createSocket(String host, int port, InetAddress local, int localPort) throws IOException {
-        throw connectsItself();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port) throws IOException {
-        throw connectsItself();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort) throws IOException {
-        throw connectsItself();
-    }
-
-    private static IOException connectsItself() {
-        return new IOException("PgJDBC is expected to connect the socket itself");
+    protected Socket createSocketForAddress() throws IOException {
+        throw new IOException("PgJDBC is expected to connect the socket itself");
     }
 }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -58,100 +59,85 @@ record ControlState(
         return checkpoint.equals(horizon);
     }
 
-    ControlState withPromised(int next, long to) {
-        return new ControlState(
-                base,
-                next,
-                to,
-                history,
-                checkpoint,
-                checkpointRecord,
-                limit,
-                headsFilled,
-                established,
-                horizon,
-                restored);
+    ControlState withPromised(int generation, long owner) {
+        return with(next -> {
+            next.promised = generation;
+            next.ownerToken = owner;
+        });
     }
 
-    ControlState withHistory(WalHistory next) {
-        return new ControlState(
-                base,
-                promised,
-                ownerToken,
-                next,
-                checkpoint,
-                checkpointRecord,
-                limit,
-                headsFilled,
-                established,
-                horizon,
-                restored);
+    ControlState withHistory(WalHistory lineage) {
+        return with(next -> next.history = lineage);
     }
 
     ControlState withCheckpoint(Lsn end, Lsn record) {
-        return new ControlState(
-                base, promised, ownerToken, history, end, record, limit, headsFilled, established, horizon, restored);
+        return with(next -> {
+            next.checkpoint = end;
+            next.checkpointRecord = record;
+        });
     }
 
-    ControlState withLimit(Lsn next) {
-        return new ControlState(
-                base,
-                promised,
-                ownerToken,
-                history,
-                checkpoint,
-                checkpointRecord,
-                next,
-                headsFilled,
-                established,
-                horizon,
-                restored);
+    ControlState withLimit(Lsn end) {
+        return with(next -> next.limit = end);
     }
 
     /** The WAL ends at {@code end} and {@code generation} goes on from there. */
     ControlState withTerm(int generation, Lsn end) {
-        return new ControlState(
-                base,
-                promised,
-                ownerToken,
-                history.upTo(end).append(generation, end),
-                checkpoint,
-                checkpointRecord,
-                OPEN,
-                headsFilled,
-                generation,
-                horizon,
-                restored);
+        return with(next -> {
+            next.history = history.upTo(end).append(generation, end);
+            next.limit = OPEN;
+            next.established = generation;
+        });
     }
 
     ControlState withVote(boolean votes) {
-        return new ControlState(
-                base,
-                promised,
-                ownerToken,
-                history,
-                checkpoint,
-                checkpointRecord,
-                limit,
-                headsFilled,
-                established,
-                horizon,
-                !votes);
+        return with(next -> next.restored = !votes);
     }
 
-    ControlState withHorizon(Lsn next) {
+    ControlState withHorizon(Lsn start) {
+        return with(next -> next.horizon = start);
+    }
+
+    private ControlState with(Consumer<Draft> change) {
+        Draft next = new Draft(this);
+        change.accept(next);
         return new ControlState(
                 base,
-                promised,
-                ownerToken,
-                history,
-                checkpoint,
-                checkpointRecord,
-                limit,
+                next.promised,
+                next.ownerToken,
+                next.history,
+                next.checkpoint,
+                next.checkpointRecord,
+                next.limit,
                 headsFilled,
-                established,
-                next,
-                restored);
+                next.established,
+                next.horizon,
+                next.restored);
+    }
+
+    /** A mutable copy of the fields that can change, so that each method above names only those that it changes. */
+    private static final class Draft {
+        private int promised;
+        private long ownerToken;
+        private WalHistory history;
+        private Lsn checkpoint;
+        private Lsn checkpointRecord;
+        private Lsn limit;
+        private int established;
+        private Lsn horizon;
+        private boolean restored;
+
+        Draft(ControlState from) {
+            promised = from.promised;
+            ownerToken = from.ownerToken;
+            history = from.history;
+            checkpoint = from.checkpoint;
+            checkpointRecord = from.checkpointRecord;
+            limit = from.limit;
+            established = from.established;
+            horizon = from.horizon;
+            restored = from.restored;
+        }
     }
 
     byte[] encode() {

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /** Encodes what a server says in PostgreSQL's protocol 3.0: type u8, length u32 (without the type), payload. */
 final class BackendMessages {
 
-    static final int OID_INT4 = 23;
     static final int OID_INT8 = 20;
     static final int OID_TEXT = 25;
 

@@ -29,6 +29,10 @@
       <artifactId>storage-snapshots</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>pg-wire</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
     </dependency>

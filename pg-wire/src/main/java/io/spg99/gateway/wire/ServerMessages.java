@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encoders of what a server says. Each appends one message to a buffer.
@@ -126,6 +127,21 @@ public final class ServerMessages {
                 out.writeInt(Long.BYTES).writeLong(number.longValue());
             } else {
                 byte[] text = values.get(i).toString().getBytes(StandardCharsets.UTF_8);
+                out.writeInt(text.length).writeBytes(text);
+            }
+        }
+        end(out, start);
+    }
+
+    /** A DataRow whose values are all in text form; a null is SQL's NULL. */
+    public static void textRow(ByteBuf out, List<@Nullable String> values) {
+        int start = begin(out, Protocol.DATA_ROW);
+        out.writeShort(values.size());
+        for (String value : values) {
+            if (value == null) {
+                out.writeInt(-1);
+            } else {
+                byte[] text = value.getBytes(StandardCharsets.UTF_8);
                 out.writeInt(text.length).writeBytes(text);
             }
         }

@@ -5,6 +5,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.CorruptedFrameException;
 import io.netty.handler.codec.TooLongFrameException;
+import io.spg99.gateway.wire.Decoded;
+import io.spg99.gateway.wire.FrameDecoder;
+import io.spg99.gateway.wire.FrameDecoder.Frame;
+import io.spg99.gateway.wire.Protocol;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,6 +21,9 @@ import java.util.Map;
  * startup   length u32 (itself included), protocol 3.0 u32, (name 0 value 0)*, 0
  * message   type u8, length u32 (without the type), payload
  * </pre>
+ *
+ * <p>The startup packet is not left to {@code StartupDecoder}, whose rules differ: that one waits for the whole packet
+ * before it refuses a protocol version, and it rejects invalid UTF-8 and bytes after the last parameter.
  */
 final class FrontendDecoder extends ByteToMessageDecoder {
 
@@ -27,6 +34,8 @@ final class FrontendDecoder extends ByteToMessageDecoder {
     private static final int LONGEST_MESSAGE = 16_384;
 
     private static final int PROTOCOL_MAJOR = 3;
+
+    private static final FrameDecoder FRAMES = new FrameDecoder(LONGEST_MESSAGE);
 
     private boolean started;
 
@@ -66,26 +75,22 @@ final class FrontendDecoder extends ByteToMessageDecoder {
     }
 
     private static void decodeMessage(ByteBuf in, List<Object> out) {
-        if (in.readableBytes() < 1 + Integer.BYTES) {
-            return;
+        switch (FRAMES.decode(in)) {
+            case Decoded.Message<Frame> frame -> out.add(message(frame.value()));
+            case Decoded.NeedMore<Frame> incomplete -> {}
+            case Decoded.Malformed<Frame> malformed ->
+                throw new TooLongFrameException("message: length=" + in.getInt(in.readerIndex() + 1));
         }
-        int length = in.getInt(in.readerIndex() + 1);
-        if (length < Integer.BYTES || length > LONGEST_MESSAGE) {
-            throw new TooLongFrameException("message: length=" + length);
-        }
-        if (in.readableBytes() < 1 + length) {
-            return;
-        }
-        char type = (char) in.readUnsignedByte();
-        ByteBuf body = in.readSlice(length).skipBytes(Integer.BYTES);
-        out.add(
-                switch (type) {
-                    case 'Q' -> new FrontendMessage.Query(string(body));
-                    case 'd' -> feedback(body);
-                    case 'c', 'f' -> FrontendMessage.CopyDone.INSTANCE;
-                    case 'X' -> FrontendMessage.Terminate.INSTANCE;
-                    default -> new FrontendMessage.Unsupported(type);
-                });
+    }
+
+    private static FrontendMessage message(Frame frame) {
+        return switch (frame.type()) {
+            case Protocol.QUERY -> new FrontendMessage.Query(string(frame.body()));
+            case Protocol.COPY_DATA -> feedback(frame.body());
+            case Protocol.COPY_DONE, Protocol.COPY_FAIL -> FrontendMessage.CopyDone.INSTANCE;
+            case Protocol.TERMINATE -> FrontendMessage.Terminate.INSTANCE;
+            default -> new FrontendMessage.Unsupported((char) Byte.toUnsignedInt(frame.type()));
+        };
     }
 
     /** 'r' and its last byte: write, flush, apply, clock u64 each, reply u8. Other feedback needs no answer. */

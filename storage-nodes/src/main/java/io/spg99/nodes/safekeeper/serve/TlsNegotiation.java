@@ -6,15 +6,21 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslContext;
+import io.spg99.gateway.wire.Decoded;
+import io.spg99.gateway.wire.ServerMessages;
+import io.spg99.gateway.wire.SqlError;
+import io.spg99.gateway.wire.StartupDecoder;
+import io.spg99.gateway.wire.StartupPacket;
 import java.util.List;
 import java.util.function.Consumer;
 
 /** The first words on a connection, in the clear: the client has to ask for TLS. */
 final class TlsNegotiation extends ByteToMessageDecoder {
 
+    /** The length of an SSLRequest and of a GSSENCRequest; no other packet is accepted before TLS. */
     private static final int LENGTH = 8;
-    private static final int SSL_REQUEST = 80877103;
-    private static final int GSSENC_REQUEST = 80877104;
+
+    private static final StartupDecoder REQUESTS = new StartupDecoder(LENGTH);
 
     private final SslContext tls;
     private final Consumer<ChannelPipeline> session;
@@ -30,24 +36,24 @@ final class TlsNegotiation extends ByteToMessageDecoder {
         if (in.readableBytes() < LENGTH) {
             return;
         }
-        int length = in.readInt();
-        int code = in.readInt();
-        if (length == LENGTH && code == GSSENC_REQUEST) {
-            answer(context, 'N');
-        } else if (length == LENGTH && code == SSL_REQUEST && !in.isReadable()) {
-            answer(context, 'S');
+        Decoded<StartupPacket> request = REQUESTS.decode(in);
+        if (request.equals(Decoded.message(StartupPacket.GssEncRequest.INSTANCE))) {
+            answer(context, ServerMessages.DECLINE);
+        } else if (request.equals(Decoded.message(StartupPacket.SslRequest.INSTANCE)) && !in.isReadable()) {
+            answer(context, ServerMessages.ACCEPT_TLS);
             context.pipeline().addLast(tls.newHandler(context.alloc()));
             session.accept(context.pipeline());
             context.pipeline().remove(this);
         } else {
-            // Also when bytes follow the request in the clear: somebody put them there for us to take as the client's.
+            // This includes an SSLRequest with plaintext after it, which a third party may have injected.
             in.skipBytes(in.readableBytes());
-            context.writeAndFlush(BackendMessages.error(context.alloc(), "FATAL", "28000", "TLS is required"))
-                    .addListener(done -> context.close());
+            ByteBuf refusal = context.alloc().buffer();
+            ServerMessages.fatal(refusal, new SqlError("28000", "TLS is required"));
+            context.writeAndFlush(refusal).addListener(done -> context.close());
         }
     }
 
-    private static void answer(ChannelHandlerContext context, char letter) {
-        context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {(byte) letter}));
+    private static void answer(ChannelHandlerContext context, byte letter) {
+        context.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {letter}));
     }
 }

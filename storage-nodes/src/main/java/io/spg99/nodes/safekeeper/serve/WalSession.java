@@ -5,7 +5,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
+import io.spg99.gateway.wire.Protocol;
+import io.spg99.gateway.wire.ServerMessages;
+import io.spg99.gateway.wire.SqlError;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
+import io.spg99.nodes.safekeeper.serve.BackendMessages.Column;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
@@ -156,10 +160,9 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
                 ? isSafekeeper(parameters.getOrDefault("application_name", ""))
                 : commonName(context).equals(TlsIdentity.SAFEKEEPER);
         ByteBuf out = context.alloc().buffer();
-        BackendMessages.authenticated(out);
-        PARAMETERS.forEach((name, value) -> BackendMessages.parameter(out, name, value));
-        context.write(out);
-        context.writeAndFlush(BackendMessages.ready(context.alloc()));
+        ServerMessages.authenticationOk(out);
+        PARAMETERS.forEach((name, value) -> ServerMessages.parameterStatus(out, name, value));
+        reply(context, out);
     }
 
     /** Only processes of our own user reach the Unix socket. They have all our keys, too: they are who they say. */
@@ -205,8 +208,9 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         Matcher history = TIMELINE_HISTORY.matcher(query);
         Matcher show = SHOW.matcher(query);
         if (query.isEmpty()) {
-            context.write(BackendMessages.emptyQuery(context.alloc()));
-            context.writeAndFlush(BackendMessages.ready(context.alloc()));
+            ByteBuf out = context.alloc().buffer();
+            ServerMessages.bare(out, Protocol.EMPTY_QUERY);
+            reply(context, out);
         } else if (query.equalsIgnoreCase("IDENTIFY_SYSTEM")) {
             onIdentify(context, served);
         } else if (start.matches()) {
@@ -217,7 +221,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             onShow(context, served, show.group(1).toLowerCase(Locale.ROOT));
         } else if (query.regionMatches(true, 0, "SET ", 0, 4)) {
             ByteBuf out = context.alloc().buffer();
-            BackendMessages.complete(out, "SET");
+            ServerMessages.commandComplete(out, "SET");
             reply(context, out);
         } else {
             error(context, "0A000", "not a command of this WAL server");
@@ -236,12 +240,12 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         BackendMessages.row(
                 out,
                 List.of(
-                        new BackendMessages.Column("systemid", BackendMessages.OID_TEXT, -1),
-                        new BackendMessages.Column("timeline", BackendMessages.OID_INT8, 8),
-                        new BackendMessages.Column("xlogpos", BackendMessages.OID_TEXT, -1),
-                        new BackendMessages.Column("dbname", BackendMessages.OID_TEXT, -1)),
+                        Column.text("systemid"),
+                        Column.int8("timeline"),
+                        Column.text("xlogpos"),
+                        Column.text("dbname")),
                 values);
-        BackendMessages.complete(out, "IDENTIFY_SYSTEM");
+        ServerMessages.commandComplete(out, "IDENTIFY_SYSTEM");
         reply(context, out);
     }
 
@@ -257,9 +261,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             return;
         }
         ByteBuf out = context.alloc().buffer();
-        BackendMessages.row(
-                out, List.of(new BackendMessages.Column(parameter, BackendMessages.OID_TEXT, -1)), List.of(value));
-        BackendMessages.complete(out, "SHOW");
+        BackendMessages.row(out, List.of(Column.text(parameter)), List.of(value));
+        ServerMessages.commandComplete(out, "SHOW");
         reply(context, out);
     }
 
@@ -280,11 +283,9 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         ByteBuf out = context.alloc().buffer();
         BackendMessages.row(
                 out,
-                List.of(
-                        new BackendMessages.Column("filename", BackendMessages.OID_TEXT, -1),
-                        new BackendMessages.Column("content", BackendMessages.OID_TEXT, -1)),
+                List.of(Column.text("filename"), Column.text("content")),
                 List.of("%08X.history".formatted(generation), content.toString()));
-        BackendMessages.complete(out, "TIMELINE_HISTORY");
+        ServerMessages.commandComplete(out, "TIMELINE_HISTORY");
         reply(context, out);
     }
 
@@ -405,9 +406,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             nextTerm(served.view(), current.generation())
                     .ifPresent(next -> BackendMessages.row(
                             out,
-                            List.of(
-                                    new BackendMessages.Column("next_tli", BackendMessages.OID_INT8, 8),
-                                    new BackendMessages.Column("next_tli_startpos", BackendMessages.OID_TEXT, -1)),
+                            List.of(Column.int8("next_tli"), Column.text("next_tli_startpos")),
                             List.of(
                                     Integer.toString(next.generation()),
                                     next.begin().toString())));
@@ -415,8 +414,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             context.write(BackendMessages.copyDone(context.alloc()));
         }
         // Twice, as PostgreSQL does it: its own clients wait for the second.
-        BackendMessages.complete(out, "START_STREAMING");
-        BackendMessages.complete(out, "START_REPLICATION");
+        ServerMessages.commandComplete(out, "START_STREAMING");
+        ServerMessages.commandComplete(out, "START_REPLICATION");
         reply(context, out);
     }
 
@@ -439,20 +438,23 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         }
     }
 
+    /** Sends {@code result}, followed by ReadyForQuery. */
     private static void reply(ChannelHandlerContext context, ByteBuf result) {
-        context.write(result);
-        context.writeAndFlush(BackendMessages.ready(context.alloc()));
+        ServerMessages.readyForQuery(result, Protocol.STATUS_IDLE);
+        context.writeAndFlush(result);
     }
 
     private static void error(ChannelHandlerContext context, String sqlState, String message) {
-        context.write(BackendMessages.error(context.alloc(), "ERROR", sqlState, message));
-        context.writeAndFlush(BackendMessages.ready(context.alloc()));
+        ByteBuf out = context.alloc().buffer();
+        ServerMessages.error(out, new SqlError(sqlState, message));
+        reply(context, out);
     }
 
     private void fatal(ChannelHandlerContext context, String sqlState, String message) {
         endStream();
-        context.writeAndFlush(BackendMessages.error(context.alloc(), "FATAL", sqlState, message))
-                .addListener(done -> context.close());
+        ByteBuf out = context.alloc().buffer();
+        ServerMessages.fatal(out, new SqlError(sqlState, message));
+        context.writeAndFlush(out).addListener(done -> context.close());
     }
 
     @Override

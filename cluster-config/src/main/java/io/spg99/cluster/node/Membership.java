@@ -60,7 +60,7 @@ final class Membership {
         ActorSystem<T> system =
                 ActorSystem.create(guardian, SYSTEM, ActorSystemSetup.create(setups.toArray(Setup[]::new)));
         Cluster cluster = Cluster.get(system);
-        // Whoever is the first of them would begin a cluster when it reaches no other: see Beginning.
+        // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
         List<Address> seeds = settings.seeds().stream()
                 .filter(seed -> !seed.equals(settings.host() + ":" + settings.port()))
                 .map(seed -> AddressFromURIString.parse("pekko://" + SYSTEM + "@" + seed))

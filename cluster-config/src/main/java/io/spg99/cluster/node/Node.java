@@ -190,7 +190,7 @@ public final class Node {
         if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         } else if (!settings.member().seeds().isEmpty()) {
-            Beginning.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
+            ClusterBootstrap.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
         }
     }
 

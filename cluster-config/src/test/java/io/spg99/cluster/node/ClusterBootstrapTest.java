@@ -33,7 +33,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Each test waits for seconds until nothing has happened: all of them at once. */
 @Slow
 @Execution(ExecutionMode.CONCURRENT)
-class BeginningTest {
+class ClusterBootstrapTest {
 
     private static final String HOST = "127.0.0.1";
 
@@ -78,7 +78,7 @@ class BeginningTest {
     private ActorSystem<?> start(int node, List<String> asked) throws IOException {
         ActorSystem<Void> system = Membership.begin(settings(node, asked), Behaviors.empty(), Map.of());
         systems.add(system);
-        Beginning.follow(system, settings(node, seeds()), file(node), ForkJoinPool.commonPool());
+        ClusterBootstrap.follow(system, settings(node, seeds()), file(node), ForkJoinPool.commonPool());
         return system;
     }
 

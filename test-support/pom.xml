@@ -16,5 +16,9 @@
       <groupId>io.spg99</groupId>
       <artifactId>postgres-runtime</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.image.BaseImages;
-import io.spg99.compute.testing.TestCertificates;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.safekeeper.WriterNames;
 import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.testing.TestCa;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -62,8 +62,7 @@ class AccessTest {
         refused(invalid, writer, platform.safekeeper(), "app", "tnt_test");
         refused(invalid, writer, platform.safekeeper(), "app", WriterNames.SAFEKEEPER_ROLE);
         refused(invalid, writer, platform.compute(), "app", "tnt_test");
-        TlsIdentity forged =
-                new TestCertificates(platform.directory("forged"), "another CA").issue(TlsIdentity.GATEWAY);
+        TlsIdentity forged = new TestCa(platform.directory("forged"), "another CA").issue(TlsIdentity.GATEWAY);
         TlsIdentity mixed = new TlsIdentity(
                 forged.certificate(),
                 forged.key(),

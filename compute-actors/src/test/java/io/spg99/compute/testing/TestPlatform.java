@@ -7,6 +7,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.testing.TestCa;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ public final class TestPlatform {
     private final PostgresBinaries binaries;
     private final ObjectStore objects;
     private final BaseImages images;
-    private final TestCertificates authority;
+    private final TestCa authority;
     private final TlsIdentity compute;
     private final TlsIdentity safekeeper;
     private final TlsIdentity gateway;
@@ -48,7 +49,7 @@ public final class TestPlatform {
             binaries = PostgresBinaries.unpack(root.resolve("binaries"));
             objects = new LocalObjectStore(root.resolve("objects"));
             images = new BaseImages(binaries, user, objects, root.resolve("images"));
-            authority = new TestCertificates(root.resolve("tls"), "test CA");
+            authority = new TestCa(root.resolve("tls"), "test CA");
             compute = authority.issue(TlsIdentity.COMPUTE);
             safekeeper = authority.issue(TlsIdentity.SAFEKEEPER);
             gateway = authority.issue(TlsIdentity.GATEWAY);
@@ -93,7 +94,7 @@ public final class TestPlatform {
         return images;
     }
 
-    public TestCertificates authority() {
+    public TestCa authority() {
         return authority;
     }
 

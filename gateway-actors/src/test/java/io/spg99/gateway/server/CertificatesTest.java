@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.TestCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -33,24 +34,24 @@ class CertificatesTest {
     @Test
     void givenNewCertificateFiles_thenNewConnectionsSeeThemAndOpenOnesStay(
             TestPostgres postgres, @TempDir Path directory) throws Exception {
-        TestCertificates certificates = new TestCertificates(directory);
+        GatewayCertificates certificates = GatewayCertificates.issue(directory);
         GatewayFixture gateway = new GatewayFixture(
                 postgres, """
                 tls.server-certificate = "%s"
                 tls.server-key = "%s"
                 tls.reload-interval = 50ms
-                """.formatted(certificates.certificate("gateway"), certificates.key("gateway")));
+                """.formatted(certificates.server().certificate(), certificates.server().key()));
         gateway.databases.awake();
-        Path firstCa = Files.copy(certificates.certificate("ca"), directory.resolve("first.pem"));
+        Path firstCa = Files.copy(certificates.ca(), directory.resolve("first.pem"));
         try (Connection open = gateway.connect(trusting(gateway, firstCa))) {
-            Files.writeString(certificates.key("gateway"), "in the middle of a change");
+            Files.writeString(certificates.server().key(), "in the middle of a change");
             assertOne(open);
-            new TestCertificates(directory);
+            GatewayCertificates.issue(directory);
             Awaitility.await("the new certificate")
                     .atMost(Duration.ofSeconds(10))
                     .ignoreExceptions()
                     .until(() -> {
-                        gateway.connect(trusting(gateway, certificates.certificate("ca")))
+                        gateway.connect(trusting(gateway, certificates.ca()))
                                 .close();
                         return true;
                     });
@@ -66,10 +67,10 @@ class CertificatesTest {
     @ValueSource(strings = {"one file", "CRLF", "remarks", "RSA"})
     void givenFilesOfAnotherForm_thenTheyServe(String form, TestPostgres postgres, @TempDir Path directory)
             throws Exception {
-        TestCertificates certificates = new TestCertificates(directory, form.equals("RSA") ? "RSA" : "EC");
+        GatewayCertificates certificates = GatewayCertificates.issue(directory, form.equals("RSA") ? TestCa.KeyType.RSA : TestCa.KeyType.EC);
         String both =
-                Files.readString(certificates.key("gateway")) + Files.readString(certificates.certificate("gateway"));
-        for (Path file : List.of(certificates.key("gateway"), certificates.certificate("gateway"))) {
+                Files.readString(certificates.server().key()) + Files.readString(certificates.server().certificate());
+        for (Path file : List.of(certificates.server().key(), certificates.server().certificate())) {
             String pem = Files.readString(file);
             Files.writeString(
                     file,
@@ -83,9 +84,9 @@ class CertificatesTest {
         GatewayFixture gateway = new GatewayFixture(
                 postgres,
                 "tls { server-certificate = \"%s\", server-key = \"%s\" }"
-                        .formatted(certificates.certificate("gateway"), certificates.key("gateway")));
+                        .formatted(certificates.server().certificate(), certificates.server().key()));
         gateway.databases.awake();
-        try (Connection open = gateway.connect(trusting(gateway, certificates.certificate("ca")))) {
+        try (Connection open = gateway.connect(trusting(gateway, certificates.ca()))) {
             assertOne(open);
         } finally {
             gateway.stop();
@@ -111,13 +112,13 @@ class CertificatesTest {
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void givenClientThatWasHere_whenItComesAgain_thenItsTlsSessionIsResumedUntilTheCertificateChanges(
             String version, TestPostgres postgres, @TempDir Path directory) throws Exception {
-        TestCertificates certificates = new TestCertificates(directory);
+        GatewayCertificates certificates = GatewayCertificates.issue(directory);
         GatewayFixture gateway = new GatewayFixture(
                 postgres, """
                 tls.server-certificate = "%s"
                 tls.server-key = "%s"
                 tls.reload-interval = 50ms
-                """.formatted(certificates.certificate("gateway"), certificates.key("gateway")));
+                """.formatted(certificates.server().certificate(), certificates.server().key()));
         SSLContext client = client();
         try {
             SSLSession first = session(gateway, client, version);
@@ -129,7 +130,7 @@ class CertificatesTest {
             }
             SSLSession stranger = session(gateway, client(), version);
             assertNotEquals(first.getCreationTime(), stranger.getCreationTime());
-            new TestCertificates(directory);
+            GatewayCertificates.issue(directory);
             Awaitility.await("a session of the new certificate")
                     .until(() -> session(gateway, client, version).getCreationTime() != first.getCreationTime());
         } finally {

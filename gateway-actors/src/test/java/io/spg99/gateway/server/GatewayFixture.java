@@ -77,13 +77,13 @@ final class GatewayFixture {
         return settings(postgres.certificates(), overrides);
     }
 
-    static GatewaySettings settings(TestCertificates certificates, String overrides) {
+    static GatewaySettings settings(GatewayCertificates certificates, String overrides) {
         Config tls = ConfigFactory.parseMap(Map.of(
-                "tls.server-certificate", certificates.certificate("gateway").toString(),
-                "tls.server-key", certificates.key("gateway").toString(),
-                "tls.client-certificate", certificates.certificate("client").toString(),
-                "tls.client-key", certificates.key("client").toString(),
-                "tls.backend-ca", certificates.certificate("ca").toString()));
+                "tls.server-certificate", certificates.server().certificate().toString(),
+                "tls.server-key", certificates.server().key().toString(),
+                "tls.client-certificate", certificates.client().certificate().toString(),
+                "tls.client-key", certificates.client().key().toString(),
+                "tls.backend-ca", certificates.ca().toString()));
         return GatewaySettings.from(ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseString("""
                         port = 0
@@ -133,7 +133,7 @@ final class GatewayFixture {
         properties.setProperty("password", PASSWORD);
         properties.setProperty("sslmode", "verify-full");
         properties.setProperty(
-                "sslrootcert", postgres.certificates().certificate("ca").toString());
+                "sslrootcert", postgres.certificates().ca().toString());
         properties.setProperty("connectTimeout", "10");
         properties.setProperty("socketTimeout", "20");
         return properties;

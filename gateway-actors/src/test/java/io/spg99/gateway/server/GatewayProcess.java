@@ -15,7 +15,7 @@ final class GatewayProcess {
 
     /** @param arguments a directory for its certificates */
     public static void main(String[] arguments) throws Exception {
-        TestCertificates certificates = new TestCertificates(Path.of(arguments[0]));
+        GatewayCertificates certificates = GatewayCertificates.issue(Path.of(arguments[0]));
         GatewayServer server = GatewayServer.start(
                         ActorTestKit.create().system(),
                         GatewayFixture.settings(certificates, "wake-timeout = 10m, wake-notice-after = 10m"),

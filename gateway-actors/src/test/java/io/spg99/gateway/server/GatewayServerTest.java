@@ -672,7 +672,7 @@ class GatewayServerTest {
                 "-At",
                 "host=localhost port=" + gateway.server.port() + " user=" + TestPostgres.USER
                         + " dbname=app sslmode=verify-full channel_binding=require sslrootcert="
-                        + postgres.certificates().certificate("ca"),
+                        + postgres.certificates().ca(),
                 "-c",
                 "SELECT 40 + 2");
         assertEquals("42\n", new String(psql.getInputStream().readAllBytes(), StandardCharsets.UTF_8));

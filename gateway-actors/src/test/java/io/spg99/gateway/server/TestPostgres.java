@@ -33,7 +33,7 @@ final class TestPostgres {
     static final String DATABASE = "app";
 
     private final Path root;
-    private final TestCertificates certificates;
+    private final GatewayCertificates certificates;
     private final List<String> unprivileged;
     private final int port;
     /** Its backends say what their sessions hold. */
@@ -52,7 +52,7 @@ final class TestPostgres {
                 "spg99-gateway-test",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
         unprivileged = unprivileged();
-        certificates = new TestCertificates(root);
+        certificates = GatewayCertificates.issue(root);
         unpack();
         port = freePort();
         Path data = Files.createDirectory(root.resolve("data"));
@@ -86,7 +86,7 @@ final class TestPostgres {
         return root.resolve("log");
     }
 
-    TestCertificates certificates() {
+    GatewayCertificates certificates() {
         return certificates;
     }
 
@@ -108,21 +108,19 @@ final class TestPostgres {
     }
 
     private void configure(Path data) throws IOException {
-        for (String name : List.of("compute", "ca")) {
-            for (Path file : List.of(certificates.certificate(name), certificates.key(name))) {
-                Path copy = Files.copy(file, data.resolve(file.getFileName()));
-                Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-------"));
-                owned(copy);
-            }
+        for (Path file : List.of(certificates.compute().certificate(), certificates.compute().key(), certificates.ca())) {
+            Path copy = Files.copy(file, data.resolve(file.getFileName()));
+            Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-------"));
+            owned(copy);
         }
         Files.writeString(data.resolve("postgresql.conf"), """
                 listen_addresses = '127.0.0.1'
                 port = %d
                 unix_socket_directories = ''
                 ssl = on
-                ssl_cert_file = 'compute.pem'
-                ssl_key_file = 'compute.key'
-                ssl_ca_file = 'ca.pem'
+                ssl_cert_file = 'spg99-compute.crt'
+                ssl_key_file = 'spg99-compute.key'
+                ssl_ca_file = 'ca.crt'
                 fsync = off
                 shared_buffers = 32MB
                 max_connections = 60

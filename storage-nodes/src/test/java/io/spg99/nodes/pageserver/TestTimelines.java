@@ -15,7 +15,6 @@ import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
-import io.spg99.nodes.safekeeper.TestPki;
 import io.spg99.nodes.safekeeper.TestSafekeepers;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.LocalObjectStore;
@@ -37,6 +36,7 @@ import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.TestCa;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +72,7 @@ final class TestTimelines implements AutoCloseable {
     final PostgresBinaries binaries;
     final LocalObjectStore objects;
     final BaseImages images;
-    final TestPki pki;
+    final TestCa pki;
     final TlsIdentity compute;
     final TlsIdentity pageserver;
     final TestSafekeepers safekeepers;
@@ -90,7 +90,7 @@ final class TestTimelines implements AutoCloseable {
         objects = new LocalObjectStore(root.resolve("objects"));
         images = new BaseImages(binaries, user, objects, root.resolve("images"));
         images.ensure();
-        pki = new TestPki(Files.createDirectory(root.resolve("pki")));
+        pki = new TestCa(Files.createDirectory(root.resolve("pki")));
         compute = pki.issue(TlsIdentity.COMPUTE);
         pageserver = pki.issue("spg99-pageserver");
         safekeepers = new TestSafekeepers(

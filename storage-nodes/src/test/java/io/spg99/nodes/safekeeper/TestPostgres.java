@@ -14,6 +14,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.TestCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -60,15 +61,15 @@ final class TestPostgres {
         installation = root.resolve("postgres");
         unpack(installation);
         Path certificates = Files.createDirectory(root.resolve("certificates"));
-        pki = new TestPki(certificates);
+        pki = new TestCa(certificates);
         compute = pki.issue(TlsIdentity.COMPUTE);
         image = root.resolve("image");
         base = makeImage();
     }
 
-    private final TestPki pki;
+    private final TestCa pki;
 
-    TestPki pki() {
+    TestCa pki() {
         return pki;
     }
 

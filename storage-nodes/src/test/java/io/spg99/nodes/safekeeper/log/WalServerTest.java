@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.nodes.safekeeper.TestPki;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.WalServer;
 import io.spg99.nodes.safekeeper.serve.WalTimelines;
@@ -16,6 +15,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.TestCa;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -46,14 +46,14 @@ class WalServerTest {
     @TempDir
     Path directory;
 
-    private TestPki pki;
+    private TestCa pki;
     private FakeWal wal;
     private ServedTimeline served;
     private WalServer server;
 
     @BeforeEach
     void serve() throws Exception {
-        pki = new TestPki(directory);
+        pki = new TestCa(directory);
         wal = FakeWal.begin().branch(2).records(new Random(5), 2000);
         TimelineLog log = TimelineLog.create(new CrashingDisk(new Random(1)), wal.base());
         log.promise(2, OWNER, false);
@@ -199,7 +199,7 @@ class WalServerTest {
     @Test
     void givenAForeignCertificate_whenConnecting_thenRefused() throws Exception {
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
-        TlsIdentity stranger = new TestPki(elsewhere).issue(TlsIdentity.COMPUTE);
+        TlsIdentity stranger = new TestCa(elsewhere).issue(TlsIdentity.COMPUTE);
         TlsIdentity disguised =
                 new TlsIdentity(stranger.certificate(), stranger.key(), stranger.keyDer(), directory.resolve("ca.crt"));
 

@@ -3,25 +3,44 @@ package io.spg99.testing;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.Programs;
+import io.spg99.storage.socket.FreePort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** PostgreSQL's binaries, unpacked once for all tests of this JVM, in a directory that PostgreSQL's user can reach. */
+/**
+ * Stock PostgreSQL for all tests of this JVM. The binaries are linked from the prepared directory, so a build unpacks
+ * them once. Servers and directories that tests leave behind are removed when the JVM ends.
+ */
 public final class TestServers {
 
+    /** Only a program that hangs takes this long. */
+    static final Duration LIMIT = Duration.ofMinutes(2);
+
+    private static final int PORT_ATTEMPTS = 5;
     private static final TestServers SHARED = new TestServers();
 
     private final Path root;
     private final OsUser user;
     private final PostgresBinaries binaries;
+    private final Set<RunningPostgres> running = ConcurrentHashMap.newKeySet();
 
     private TestServers() {
         try {
             root = reachableDirectory("spg99-test-");
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> deleteQuietly(root)));
+            Runtime.getRuntime().addShutdownHook(new Thread(this::removeAll));
             user = OsUser.forPostgres();
             binaries = PostgresBinaries.unpack(root.resolve("binaries"));
         } catch (IOException e) {
@@ -39,9 +58,12 @@ public final class TestServers {
         return Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
-    private static void deleteQuietly(Path directory) {
+    private void removeAll() {
         try {
-            FileTree.delete(directory);
+            for (RunningPostgres server : running) {
+                server.stop(PostgresProcess.Stop.IMMEDIATE);
+            }
+            FileTree.delete(root);
         } catch (IOException e) {
             System.err.println("test directory could not be removed: " + e);
         }
@@ -59,5 +81,59 @@ public final class TestServers {
 
     public PostgresBinaries binaries() {
         return binaries;
+    }
+
+    /** Makes a data directory that trusts all local connections, inside a fresh directory of its own. */
+    public Path initdb(String superuser, String... options) throws IOException {
+        Path pgdata = user.createPrivateDirectory(directory("postgres").resolve("pgdata"));
+        List<String> arguments = new ArrayList<>(
+                List.of("-D", pgdata.toString(), "-U", superuser, "--auth=trust", "--no-sync", "--no-instructions"));
+        arguments.addAll(List.of(options));
+        run("initdb", arguments, "");
+        return pgdata;
+    }
+
+    /** Runs one of PostgreSQL's programs to its end, as PostgreSQL's user. */
+    public void run(String program, List<String> arguments, String input) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(binaries.program(program).toString());
+        command.addAll(arguments);
+        Programs.run(user, command, PostgresProcess.environment(), input, LIMIT);
+    }
+
+    /** Starts a server and waits until it accepts connections. The settings override postgresql.conf. */
+    public RunningPostgres start(Path pgdata, Map<String, String> environment, Map<String, String> settings)
+            throws IOException {
+        RunningPostgres server = launch(pgdata, environment, settings);
+        server.awaitReady();
+        return server;
+    }
+
+    /** Starts a server that listens only on a free port of 127.0.0.1, and waits until it accepts connections. */
+    public RunningPostgres startOnFreePort(Path pgdata, Map<String, String> settings) throws IOException {
+        Map<String, String> all = new HashMap<>(settings);
+        all.put("listen_addresses", "127.0.0.1");
+        all.put("unix_socket_directories", "");
+        for (int attempt = 1; ; attempt++) {
+            all.put("port", Integer.toString(FreePort.on(InetAddress.getLoopbackAddress())));
+            RunningPostgres server = launch(pgdata, Map.of(), all);
+            try {
+                server.awaitReady();
+                return server;
+            } catch (IOException e) {
+                // Another process may take the port before the server binds it.
+                if (!server.portWasTaken() || attempt == PORT_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private RunningPostgres launch(Path pgdata, Map<String, String> environment, Map<String, String> settings)
+            throws IOException {
+        running.removeIf(server -> !server.isAlive());
+        RunningPostgres server = new RunningPostgres(binaries, user, pgdata, environment, settings);
+        running.add(server);
+        return server;
     }
 }

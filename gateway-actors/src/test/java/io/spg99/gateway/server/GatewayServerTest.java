@@ -16,7 +16,6 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -374,7 +373,7 @@ class GatewayServerTest {
         postgres.admin("ALTER ROLE " + TestPostgres.USER + " NOLOGIN");
         try {
             gateway.databases.coming();
-            await("a refused login", () -> Files.readString(postgres.log()).contains("is not permitted to log in"));
+            await("a refused login", () -> postgres.log().contains("is not permitted to log in"));
         } finally {
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " LOGIN");
         }

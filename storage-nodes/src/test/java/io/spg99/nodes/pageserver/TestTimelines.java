@@ -37,6 +37,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,12 +82,9 @@ final class TestTimelines implements AutoCloseable {
     private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
 
     TestTimelines() throws Exception {
-        root = Files.createTempDirectory(
-                Path.of("/tmp"),
-                "spg99-pages-",
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
-        user = OsUser.forPostgres();
-        binaries = PostgresBinaries.unpack(root.resolve("binaries"));
+        root = TestServers.reachableDirectory("spg99-pages-");
+        user = TestServers.shared().user();
+        binaries = TestServers.shared().binaries();
         objects = new LocalObjectStore(root.resolve("objects"));
         images = new BaseImages(binaries, user, objects, root.resolve("images"));
         images.ensure();

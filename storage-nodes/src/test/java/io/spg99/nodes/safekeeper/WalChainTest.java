@@ -23,13 +23,11 @@ import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WalSegmentName;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterNames;
-import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -116,12 +114,7 @@ class WalChainTest {
     }
 
     private TestPostgres.Generation start(QuorumReply.Prepared prepared) throws Exception {
-        return postgres.start(
-                prepared.generation(),
-                prepared.history(),
-                prepared.end(),
-                prepared.sources(),
-                FreePort.on(InetAddress.getLoopbackAddress()));
+        return postgres.start(prepared.generation(), prepared.history(), prepared.end(), prepared.sources());
     }
 
     private void follow(ActorRef<QuorumCommand> by, TestPostgres.Generation writer) {
@@ -165,14 +158,17 @@ class WalChainTest {
         return Lsn.parse(query(writer, "SELECT pg_current_wal_flush_lsn()"));
     }
 
+    /** Not on the common pool: on two cores it has one thread, which also reports the end of a server. */
     private static CompletableFuture<Void> executing(TestPostgres.Generation writer, String sql) {
-        return CompletableFuture.runAsync(() -> {
-            try {
-                execute(writer, sql);
-            } catch (SQLException e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        execute(writer, sql);
+                    } catch (SQLException e) {
+                        throw new IllegalStateException(e);
+                    }
+                },
+                Thread::startVirtualThread);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.spg99.storage.readthrough;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.socket.UnixSocketFactory;
+import io.spg99.testing.RunningPostgres;
 import io.spg99.testing.TestServers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,9 +24,6 @@ import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.postgresql.Driver;
 
@@ -40,17 +38,14 @@ final class TestCluster implements AutoCloseable {
             "shared_buffers", "32MB",
             "max_wal_size", "2GB");
 
-    private final TestServers servers = TestServers.shared();
     final Path pgdata;
     private final Map<String, String> environment;
-    private final PostgresProcess server;
+    private final RunningPostgres server;
 
     private TestCluster(Path pgdata, Map<String, String> environment) throws Exception {
         this.pgdata = pgdata;
         this.environment = environment;
-        this.server = PostgresProcess.start(new PostgresProcess.Launch(
-                servers.binaries(), servers.user(), pgdata, environment, SETTINGS, false, line -> {}));
-        server.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        this.server = TestServers.shared().start(pgdata, environment, SETTINGS);
     }
 
     static TestCluster start(Path pgdata, Map<String, String> environment) throws Exception {
@@ -58,23 +53,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     static Path initdb() throws IOException {
-        TestServers servers = TestServers.shared();
-        Path pgdata = servers.user()
-                .createPrivateDirectory(servers.directory("original").resolve("pgdata"));
-        Programs.run(
-                servers.user()
-                        .command(List.of(
-                                servers.binaries().program("initdb").toString(),
-                                "-D",
-                                pgdata.toString(),
-                                "-U",
-                                "postgres",
-                                "--no-sync",
-                                "--auth=trust")),
-                PostgresProcess.environment(),
-                "",
-                Duration.ofMinutes(1));
-        return pgdata;
+        return TestServers.shared().initdb("postgres");
     }
 
     /** Everything of a data directory but its relation files, and these files' sizes. */
@@ -174,15 +153,6 @@ final class TestCluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try {
-            server.stop(PostgresProcess.Stop.FAST, Duration.ofSeconds(30))
-                    .toCompletableFuture()
-                    .get(40, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while PostgreSQL stopped", e);
-        } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("PostgreSQL did not stop", e);
-        }
+        server.stop(PostgresProcess.Stop.FAST);
     }
 }

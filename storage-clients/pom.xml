@@ -102,6 +102,11 @@
     </dependency>
     <dependency>
       <groupId>io.spg99</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.spg99</groupId>
       <artifactId>test-rules</artifactId>
       <scope>test</scope>
     </dependency>

@@ -70,7 +70,7 @@ class PatientJournalTest {
     @AfterAll
     static void stop() throws Exception {
         system.terminate();
-        system.getWhenTerminated().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
         postgres.close();
     }
 

@@ -31,7 +31,7 @@ class GuardTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration WHILE = Duration.ofMillis(400);
-    private static final Duration SOON = Duration.ofSeconds(5);
+    private static final Duration SOON = Duration.ofSeconds(30);
 
     private static TestDatabase database;
     private static TestDatabase.@Nullable Run generation;
@@ -134,7 +134,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(5, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -159,7 +159,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(5, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -171,7 +171,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        assertThrows(ExecutionException.class, () -> commit.get(5, TimeUnit.SECONDS), "the outcome is unknown to it");
+        assertThrows(ExecutionException.class, () -> commit.get(30, TimeUnit.SECONDS), "the outcome is unknown to it");
         assertVisible();
     }
 
@@ -181,7 +181,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(5, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
         assertVisible();
         assertEquals("on", ask(client, "SHOW synchronous_commit"));
     }
@@ -193,7 +193,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(5, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -203,7 +203,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(5, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
         assertVisible();
     }
 

@@ -33,7 +33,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** A database for tests: what the Database actor and the Safekeepers do around generations. */
 final class TestDatabase {
 
-    static final Duration PATIENCE = Duration.ofSeconds(20);
+    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     final TestPlatform platform = TestPlatform.shared();
     PostgresBinaries binaries = platform.binaries();

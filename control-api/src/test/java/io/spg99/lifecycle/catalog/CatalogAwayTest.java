@@ -11,6 +11,7 @@ import io.spg99.lifecycle.postgres.TestPostgres;
 import java.io.IOException;
 import java.net.URI;
 import java.security.SecureRandom;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +31,9 @@ class CatalogAwayTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final Duration WAIT = Duration.ofSeconds(3);
+
+    /** Below the 30 s for which the login of an unknown tenant waits: other requests must not wait that long. */
+    private static final long SOON_SECONDS = 20;
 
     private Door door;
     private Catalog catalog;
@@ -60,7 +65,9 @@ class CatalogAwayTest {
     }
 
     private static <T> T soon(CompletionStage<T> stage) {
-        return stage.toCompletableFuture().orTimeout(20, TimeUnit.SECONDS).join();
+        return stage.toCompletableFuture()
+                .orTimeout(SOON_SECONDS, TimeUnit.SECONDS)
+                .join();
     }
 
     private CompletionStage<Optional<TenantDirectory.Tenant>> login() {
@@ -83,7 +90,20 @@ class CatalogAwayTest {
         door.open();
         assertEquals(
                 tenant.tenant().pgUser(),
-                login.get(1500, TimeUnit.MILLISECONDS).orElseThrow().pgUser());
+                login.get(30, TimeUnit.SECONDS).orElseThrow().pgUser());
+    }
+
+    /** A pool that saw the attempt fail would pause for longer and longer before its next one. */
+    @Test
+    void givenAnAttemptToConnect_whenTheServerIsAway_thenTheSameAttemptSucceedsAtItsReturn() throws Exception {
+        PatientDataSource source = new PatientDataSource();
+        source.setUrl("jdbc:postgresql://127.0.0.1:" + door.port() + "/postgres");
+        door.shut();
+        FutureTask<Connection> attempt = new FutureTask<>(() -> source.getConnection("postgres", ""));
+        Thread.ofVirtual().start(attempt);
+        assertThrows(TimeoutException.class, () -> attempt.get(300, TimeUnit.MILLISECONDS));
+        door.open();
+        attempt.get(30, TimeUnit.SECONDS).close();
     }
 
     @Test
@@ -94,7 +114,7 @@ class CatalogAwayTest {
         CompletableFuture<Optional<TenantDirectory.Tenant>> login = login().toCompletableFuture();
         assertThrows(TimeoutException.class, () -> login.get(1, TimeUnit.SECONDS));
         door.open();
-        assertNotEquals(old, login.get(5, TimeUnit.SECONDS).orElseThrow().verifier());
+        assertNotEquals(old, login.get(30, TimeUnit.SECONDS).orElseThrow().verifier());
     }
 
     @Test
@@ -112,7 +132,7 @@ class CatalogAwayTest {
         door.shut();
         ExecutionException failure = assertThrows(
                 ExecutionException.class,
-                () -> catalog.account().toCompletableFuture().get(20, TimeUnit.SECONDS));
+                () -> catalog.account().toCompletableFuture().get(SOON_SECONDS, TimeUnit.SECONDS));
         assertInstanceOf(CatalogUnavailable.class, failure.getCause());
     }
 }

@@ -110,7 +110,7 @@ class EarlyApiTest {
             assertEquals(503, early.get("/v2/tenants").status());
         }
         HttpApi.follow(early.port(), early.kit().system(), TestApi.SETTINGS, later);
-        Set<Integer> statuses = seen.get(10, TimeUnit.SECONDS);
+        Set<Integer> statuses = seen.get(30, TimeUnit.SECONDS);
         assertTrue(Set.of(503, 200).containsAll(statuses), statuses::toString);
         early.close();
         later.catalog().close();

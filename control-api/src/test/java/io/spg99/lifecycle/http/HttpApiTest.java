@@ -82,7 +82,7 @@ class HttpApiTest {
 
     private static HttpRequest.Builder request(Server server, String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path))
-                .timeout(Duration.ofSeconds(10))
+                .timeout(Duration.ofSeconds(30))
                 .header("Authorization", "Bearer " + KEY);
     }
 
@@ -410,7 +410,7 @@ class HttpApiTest {
 
     private static void assertRawError(int status, String error, String sent) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ENABLED.port())) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(30_000);
             socket.getOutputStream().write(sent.getBytes(StandardCharsets.US_ASCII));
             String about = sent.lines().findFirst().orElse("");
             InputStream in = socket.getInputStream();

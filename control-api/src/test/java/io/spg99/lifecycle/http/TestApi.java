@@ -56,7 +56,7 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
 
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(uri(path))
-                .timeout(Duration.ofSeconds(20))
+                .timeout(Duration.ofSeconds(30))
                 .header("Authorization", "Bearer " + key);
     }
 

@@ -52,7 +52,7 @@ class CancelRelayTest {
     private boolean forward(int secret) throws Exception {
         return CancelRelay.forward(here.system(), TAG, 1234, secret)
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(30, TimeUnit.SECONDS);
     }
 
     @Test
@@ -69,7 +69,7 @@ class CancelRelayTest {
         assertEquals(List.of(1234, 1234), asked);
 
         relay.tell(CancelRelay.Stop.INSTANCE);
-        there.createTestProbe().expectTerminated(relay, Duration.ofSeconds(10));
+        there.createTestProbe().expectTerminated(relay, Duration.ofSeconds(30));
         // Until that is known here, there is no answer in time.
         Awaitility.await("its end to be known here")
                 .atMost(Duration.ofSeconds(30))

@@ -485,7 +485,7 @@ class GatewayDatabaseTest {
         database.expectMessage(new LeaseCommand.Release("gw", 2));
         Session next = new Session();
         // Until the registry has heard of the failure, a checkout still goes to the dead actor.
-        LeaseCommand.Acquire acquire = database.awaitAssert(Duration.ofSeconds(10), () -> {
+        LeaseCommand.Acquire acquire = database.awaitAssert(Duration.ofSeconds(30), () -> {
             next.checkout();
             return database.expectMessageClass(LeaseCommand.Acquire.class, Duration.ofMillis(200));
         });

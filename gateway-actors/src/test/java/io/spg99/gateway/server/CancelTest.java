@@ -51,7 +51,7 @@ class CancelTest {
     void awake() {
         gateway.databases.asleep();
         Awaitility.await("earlier sessions to be gone")
-                .atMost(Duration.ofSeconds(10))
+                .atMost(Duration.ofSeconds(30))
                 .until(() -> gateway.metrics.scrape().contains("spg99_lease_active 0.0"));
         gateway.databases.serverConnections(1);
         gateway.databases.awake();
@@ -206,7 +206,7 @@ class CancelTest {
                 PreparedStatement running = admin.prepareStatement(
                         "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query = ?")) {
             running.setString(1, sql);
-            Awaitility.await(sql + " to run").atMost(Duration.ofSeconds(10)).until(() -> {
+            Awaitility.await(sql + " to run").atMost(Duration.ofSeconds(30)).until(() -> {
                 ResultSet count = running.executeQuery();
                 return count.next() && count.getInt(1) == 1;
             });

@@ -246,7 +246,7 @@ class CarriedStateTest {
                 return rows.next();
             }
         });
-        assertEquals("57P01", failed.get(10, TimeUnit.SECONDS).getSQLState());
+        assertEquals("57P01", failed.get(30, TimeUnit.SECONDS).getSQLState());
     }
 
     @Test

@@ -35,12 +35,12 @@ class CertificatesTest {
     void givenNewCertificateFiles_thenNewConnectionsSeeThemAndOpenOnesStay(
             TestPostgres postgres, @TempDir Path directory) throws Exception {
         GatewayCertificates certificates = GatewayCertificates.issue(directory);
-        GatewayFixture gateway = new GatewayFixture(
-                postgres, """
+        GatewayFixture gateway = new GatewayFixture(postgres, """
                 tls.server-certificate = "%s"
                 tls.server-key = "%s"
                 tls.reload-interval = 50ms
-                """.formatted(certificates.server().certificate(), certificates.server().key()));
+                """.formatted(
+                certificates.server().certificate(), certificates.server().key()));
         gateway.databases.awake();
         Path firstCa = Files.copy(certificates.ca(), directory.resolve("first.pem"));
         try (Connection open = gateway.connect(trusting(gateway, firstCa))) {
@@ -48,11 +48,10 @@ class CertificatesTest {
             assertOne(open);
             GatewayCertificates.issue(directory);
             Awaitility.await("the new certificate")
-                    .atMost(Duration.ofSeconds(10))
+                    .atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()
                     .until(() -> {
-                        gateway.connect(trusting(gateway, certificates.ca()))
-                                .close();
+                        gateway.connect(trusting(gateway, certificates.ca())).close();
                         return true;
                     });
             assertThrows(SQLException.class, () -> gateway.connect(trusting(gateway, firstCa)));
@@ -67,10 +66,12 @@ class CertificatesTest {
     @ValueSource(strings = {"one file", "CRLF", "remarks", "RSA"})
     void givenFilesOfAnotherForm_thenTheyServe(String form, TestPostgres postgres, @TempDir Path directory)
             throws Exception {
-        GatewayCertificates certificates = GatewayCertificates.issue(directory, form.equals("RSA") ? TestCa.KeyType.RSA : TestCa.KeyType.EC);
-        String both =
-                Files.readString(certificates.server().key()) + Files.readString(certificates.server().certificate());
-        for (Path file : List.of(certificates.server().key(), certificates.server().certificate())) {
+        GatewayCertificates certificates =
+                GatewayCertificates.issue(directory, form.equals("RSA") ? TestCa.KeyType.RSA : TestCa.KeyType.EC);
+        String both = Files.readString(certificates.server().key())
+                + Files.readString(certificates.server().certificate());
+        for (Path file :
+                List.of(certificates.server().key(), certificates.server().certificate())) {
             String pem = Files.readString(file);
             Files.writeString(
                     file,
@@ -84,7 +85,9 @@ class CertificatesTest {
         GatewayFixture gateway = new GatewayFixture(
                 postgres,
                 "tls { server-certificate = \"%s\", server-key = \"%s\" }"
-                        .formatted(certificates.server().certificate(), certificates.server().key()));
+                        .formatted(
+                                certificates.server().certificate(),
+                                certificates.server().key()));
         gateway.databases.awake();
         try (Connection open = gateway.connect(trusting(gateway, certificates.ca()))) {
             assertOne(open);
@@ -113,12 +116,12 @@ class CertificatesTest {
     void givenClientThatWasHere_whenItComesAgain_thenItsTlsSessionIsResumedUntilTheCertificateChanges(
             String version, TestPostgres postgres, @TempDir Path directory) throws Exception {
         GatewayCertificates certificates = GatewayCertificates.issue(directory);
-        GatewayFixture gateway = new GatewayFixture(
-                postgres, """
+        GatewayFixture gateway = new GatewayFixture(postgres, """
                 tls.server-certificate = "%s"
                 tls.server-key = "%s"
                 tls.reload-interval = 50ms
-                """.formatted(certificates.server().certificate(), certificates.server().key()));
+                """.formatted(
+                certificates.server().certificate(), certificates.server().key()));
         SSLContext client = client();
         try {
             SSLSession first = session(gateway, client, version);

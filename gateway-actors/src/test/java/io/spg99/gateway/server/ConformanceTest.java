@@ -75,7 +75,7 @@ class ConformanceTest {
     static void start(TestPostgres shared) throws Exception {
         postgres = shared;
         // No word of a wait, which there is none of directly.
-        gateway = new GatewayFixture(postgres, "wake-notice-after = 3s");
+        gateway = new GatewayFixture(postgres, "wake-notice-after = 60s");
         gateway.databases.serverConnections(2);
         gateway.databases.awake();
     }

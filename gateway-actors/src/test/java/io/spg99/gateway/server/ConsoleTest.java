@@ -93,7 +93,7 @@ class ConsoleTest {
     }
 
     private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Duration.ofSeconds(5)).until(condition);
+        Awaitility.await(what).atMost(Duration.ofSeconds(30)).until(condition);
     }
 
     @Test
@@ -174,11 +174,11 @@ class ConsoleTest {
         });
         assertFalse(paused.isDone());
         client.commit();
-        paused.get(5, TimeUnit.SECONDS);
+        paused.get(30, TimeUnit.SECONDS);
         Future<String> next = clients.submit(() -> query(client, "SELECT 2"));
         await("the wait", () -> "1".equals(show("POOLS").getFirst().get("cl_waiting")));
         run("RESUME");
-        assertEquals("2", next.get(5, TimeUnit.SECONDS));
+        assertEquals("2", next.get(30, TimeUnit.SECONDS));
     }
 
     @Test
@@ -228,7 +228,7 @@ class ConsoleTest {
                 assertThrows(SQLException.class, () -> run("PAUSE nothing")).getSQLState());
         run("");
         assertEquals(1, show("VERSION").size());
-        assertTrue(console.isValid(1));
+        assertTrue(console.isValid(30));
     }
 
     @Test

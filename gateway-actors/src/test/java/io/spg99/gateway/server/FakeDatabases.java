@@ -14,6 +14,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** All databases of a test: awake, asleep or refusing, as the test says; remembers what it was told. */
 final class FakeDatabases implements DatabaseLeases {
 
+    /** No lease expires here. This only makes the Gateway renew every second, which tests wait for. */
     static final Duration TTL = Duration.ofSeconds(3);
 
     private final int writerPort;

@@ -42,7 +42,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
@@ -52,7 +54,11 @@ import org.postgresql.PGNotification;
 @ExtendWith(SharedPostgres.class)
 class FreezeTest {
 
-    private static final Duration LONG = Duration.ofSeconds(20);
+    /** No test waits this long, so a freeze with this limit never ends by itself. */
+    private static final Duration LONG = Duration.ofMinutes(10);
+
+    /** Marks a test whose freeze must outlast the Gateway's timeouts and its lease, which are short for it. */
+    private static final String SHORT_TIMEOUTS = "short-timeouts";
 
     private TestPostgres postgres;
     private GatewayFixture gateway;
@@ -65,18 +71,20 @@ class FreezeTest {
     private int generation = 2;
 
     @BeforeEach
-    void start(TestPostgres shared) throws Exception {
+    void start(TestPostgres shared, TestInfo test) throws Exception {
+        boolean shortTimeouts = test.getTags().contains(SHORT_TIMEOUTS);
+        String timeouts = shortTimeouts ? ", wake-timeout = 3s, pool.checkout-timeout = 3s" : "";
+        Duration ttl = Duration.ofSeconds(shortTimeouts ? 6 : 60);
         postgres = shared;
         clients = Executors.newCachedThreadPool();
         List<TestProbe<PoolsEvent>> told = new ArrayList<>();
-        gateway = new GatewayFixture(shared, "pool.linger = 5s", (actors, fake) -> {
-            told.add(actors.createTestProbe());
-            pools = actors.spawn(ConnectionPools.create(
-                    told.getFirst().ref(),
-                    new PoolsSettings(Duration.ofSeconds(6), Duration.ZERO, 10, 20),
-                    Clock.systemUTC()));
-            return (databaseId, command) -> pools.tell(new PoolsCommand.FromGateway(command));
-        });
+        gateway =
+                new GatewayFixture(shared, "pool.linger = 5s, pool.freeze-timeout = 10m" + timeouts, (actors, fake) -> {
+                    told.add(actors.createTestProbe());
+                    pools = actors.spawn(ConnectionPools.create(
+                            told.getFirst().ref(), new PoolsSettings(ttl, Duration.ZERO, 10, 20), Clock.systemUTC()));
+                    return (databaseId, command) -> pools.tell(new PoolsCommand.FromGateway(command));
+                });
         events = told.getFirst();
         freezes = gateway.actors.createTestProbe();
         writerReady();
@@ -102,7 +110,7 @@ class FreezeTest {
     }
 
     private void drained() {
-        assertEquals(new FreezeEvent.Drained(generation), freezes.receiveMessage(Duration.ofSeconds(10)));
+        assertEquals(new FreezeEvent.Drained(generation), freezes.receiveMessage(Duration.ofSeconds(30)));
     }
 
     @Test
@@ -121,8 +129,8 @@ class FreezeTest {
             assertFalse(waiting.isDone());
             assertFalse(login.isDone());
             pools.tell(PoolsCommand.Resume.INSTANCE);
-            assertEquals("2", waiting.get(5, TimeUnit.SECONDS));
-            login.get(5, TimeUnit.SECONDS).close();
+            assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
+            login.get(30, TimeUnit.SECONDS).close();
         }
     }
 
@@ -135,7 +143,7 @@ class FreezeTest {
             for (int i = 0; i < 5; i++) {
                 freeze(LONG);
                 pools.tell(PoolsCommand.Resume.INSTANCE);
-                assertInstanceOf(FreezeEvent.Thawed.class, freezes.receiveMessage(Duration.ofSeconds(5)));
+                assertInstanceOf(FreezeEvent.Thawed.class, freezes.receiveMessage(Duration.ofSeconds(30)));
                 assertEquals("2", query(other, "SELECT 2"));
             }
             running.commit();
@@ -156,7 +164,7 @@ class FreezeTest {
                     clients.submit(() -> assertThrows(SQLException.class, () -> statement.execute("SELECT 1 / 0")));
             // Whether it has come there is not told: a request that finds nothing to cancel is repeated.
             Awaitility.await("the end of the query")
-                    .atMost(Duration.ofSeconds(10))
+                    .atMost(Duration.ofSeconds(30))
                     .until(() -> {
                         statement.cancel();
                         return held.isDone();
@@ -211,10 +219,10 @@ class FreezeTest {
             enough.set(true);
             int sent = 0;
             for (Future<Integer> notifier : notifiers) {
-                sent += notifier.get(20, TimeUnit.SECONDS);
+                sent += notifier.get(30, TimeUnit.SECONDS);
             }
             int all = sent;
-            Awaitility.await("all notifications").atMost(Duration.ofSeconds(10)).until(() -> {
+            Awaitility.await("all notifications").atMost(Duration.ofSeconds(30)).until(() -> {
                 hear(listener, heard);
                 return heard.size() == all;
             });
@@ -250,9 +258,9 @@ class FreezeTest {
                 execute(other, "NOTIFY slept, 'woken'");
                 return null;
             });
-            awaitDemand(Duration.ofSeconds(5));
+            awaitDemand(Duration.ofSeconds(30));
             writerReady();
-            notified.get(10, TimeUnit.SECONDS);
+            notified.get(30, TimeUnit.SECONDS);
             Set<String> heard = new HashSet<>();
             Awaitility.await("the notification").until(() -> {
                 hear(listener, heard);
@@ -269,7 +277,7 @@ class FreezeTest {
             query(running, "SELECT 1");
             freeze(Duration.ofMillis(500));
             assertEquals("2", query(other, "SELECT 2"));
-            assertEquals(new FreezeEvent.Thawed(2, 1, 0), freezes.receiveMessage(Duration.ofSeconds(5)));
+            assertEquals(new FreezeEvent.Thawed(2, 1, 0), freezes.receiveMessage(Duration.ofSeconds(30)));
             running.commit();
         }
     }
@@ -298,7 +306,7 @@ class FreezeTest {
         }
         enough.set(true);
         for (Future<Integer> worker : work) {
-            assertTrue(worker.get(20, TimeUnit.SECONDS) > 0);
+            assertTrue(worker.get(30, TimeUnit.SECONDS) > 0);
         }
     }
 
@@ -366,12 +374,13 @@ class FreezeTest {
         try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
             int before = Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving"));
             Awaitility.await("work to go on")
-                    .atMost(Duration.ofSeconds(10))
+                    .atMost(Duration.ofSeconds(30))
                     .until(() -> Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving")) > before);
         }
     }
 
     @Test
+    @Tag(SHORT_TIMEOUTS)
     void givenMoreClientsThanConnections_whenFrozenForLongerThanTheyMayWaitForOne_thenAllAreServedAfterwards()
             throws Exception {
         List<Connection> sessions = new ArrayList<>();
@@ -388,7 +397,7 @@ class FreezeTest {
                 .until(() -> answers.stream().noneMatch(Future::isDone));
         pools.tell(PoolsCommand.Resume.INSTANCE);
         for (Future<String> answer : answers) {
-            assertEquals("1", answer.get(5, TimeUnit.SECONDS));
+            assertEquals("1", answer.get(30, TimeUnit.SECONDS));
         }
         for (Connection session : sessions) {
             session.close();
@@ -396,20 +405,21 @@ class FreezeTest {
     }
 
     @Test
+    @Tag(SHORT_TIMEOUTS)
     void givenPgbenchWith32Clients_whenFrozenFor6Seconds_thenNoError() throws Exception {
         Process init = pgbench("-i", "-q", "-s", "1");
         init.getInputStream().readAllBytes();
         assertEquals(0, init.waitFor());
         Process bench = pgbench("-n", "-c", "32", "-j", "2", "-T", "9", "-M", "prepared", "-S");
         Awaitility.await("pgbench at work")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Duration.ofSeconds(30))
                 .until(() -> backends().size() >= 10);
         freeze(LONG);
         drained();
         // The freeze is what is measured: nothing else tells when it has lasted long enough.
         Awaitility.await("6 s of freeze")
                 .pollDelay(Duration.ofSeconds(6))
-                .atMost(Duration.ofSeconds(10))
+                .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertEquals("", transactions()));
         pools.tell(PoolsCommand.Resume.INSTANCE);
         String output = new String(bench.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

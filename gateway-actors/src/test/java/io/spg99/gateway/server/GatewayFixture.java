@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 
-/** A Gateway with short times before one PostgreSQL, with a directory of one tenant. */
+/**
+ * A Gateway before one PostgreSQL, with a directory of one tenant. Its pauses are short and its timeouts are long: a
+ * test that waits for a timeout overrides it.
+ */
 final class GatewayFixture {
 
     static final String API_KEY = "key-of-an-administrator";
@@ -59,12 +62,12 @@ final class GatewayFixture {
     GatewayServer start(String overrides) throws Exception {
         return GatewayServer.start(actors.system(), settings(postgres, overrides), directory(), leases, metrics)
                 .toCompletableFuture()
-                .get(20, TimeUnit.SECONDS);
+                .get(30, TimeUnit.SECONDS);
     }
 
     /** Its node's ActorSystem ends. */
     void loseCluster() throws Exception {
-        server.leaveCluster().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        server.leaveCluster().toCompletableFuture().get(30, TimeUnit.SECONDS);
         actors.shutdownTestKit();
     }
 
@@ -87,12 +90,12 @@ final class GatewayFixture {
         return GatewaySettings.from(ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseString("""
                         port = 0
-                        wake-timeout = 3s
+                        wake-timeout = 60s
                         wake-notice-after = 300ms
                         acquire-retry = 200ms
                         abandoned-query-grace = 200ms
                         pool.linger = 0s
-                        pool.checkout-timeout = 3s
+                        pool.checkout-timeout = 60s
                         """))
                 .withFallback(tls)
                 .withFallback(ConfigFactory.load().getConfig("spg99.gateway")));
@@ -132,10 +135,9 @@ final class GatewayFixture {
         properties.setProperty("user", TestPostgres.USER);
         properties.setProperty("password", PASSWORD);
         properties.setProperty("sslmode", "verify-full");
-        properties.setProperty(
-                "sslrootcert", postgres.certificates().ca().toString());
-        properties.setProperty("connectTimeout", "10");
-        properties.setProperty("socketTimeout", "20");
+        properties.setProperty("sslrootcert", postgres.certificates().ca().toString());
+        properties.setProperty("connectTimeout", "30");
+        properties.setProperty("socketTimeout", "90");
         return properties;
     }
 
@@ -174,7 +176,7 @@ final class GatewayFixture {
     }
 
     void stop() throws Exception {
-        server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(10, TimeUnit.SECONDS);
+        server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(30, TimeUnit.SECONDS);
         actors.shutdownTestKit();
     }
 }

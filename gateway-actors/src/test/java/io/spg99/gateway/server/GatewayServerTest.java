@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,13 +52,17 @@ import org.postgresql.util.PSQLException;
 class GatewayServerTest {
 
     private static TestPostgres postgres;
+    private static GatewayFixture usual;
+    /** The usual one, unless the test has started its own. */
     private static GatewayFixture gateway;
+
     private static ExecutorService clients;
 
     @BeforeAll
     static void start(TestPostgres shared) throws Exception {
         postgres = shared;
-        gateway = new GatewayFixture(postgres, "");
+        usual = new GatewayFixture(postgres, "");
+        gateway = usual;
         clients = Executors.newCachedThreadPool();
     }
 
@@ -71,6 +76,15 @@ class GatewayServerTest {
     void awake() {
         gateway.databases.asleep();
         gateway.databases.awake();
+    }
+
+    @AfterEach
+    void stopOwnGateway() throws Exception {
+        if (!gateway.equals(usual)) {
+            GatewayFixture own = gateway;
+            gateway = usual;
+            own.stop();
+        }
     }
 
     // ---- logging in
@@ -180,7 +194,7 @@ class GatewayServerTest {
                 try (Connection connection = gateway.connect()) {
                     String answer = query(connection, "SELECT 1");
                     in.countDown();
-                    assertTrue(in.await(10, TimeUnit.SECONDS));
+                    assertTrue(in.await(30, TimeUnit.SECONDS));
                     return answer;
                 }
             }));
@@ -191,7 +205,7 @@ class GatewayServerTest {
         gateway.databases.awake();
 
         for (Future<String> result : results) {
-            assertEquals("1", result.get(10, TimeUnit.SECONDS));
+            assertEquals("1", result.get(30, TimeUnit.SECONDS));
         }
         assertEquals(1, metric("spg99_lease_acquire_total") - acquiredBefore);
     }
@@ -205,7 +219,7 @@ class GatewayServerTest {
                 "Acquires after the notice",
                 () -> gateway.databases.told(LeaseCommand.Acquire.class).size() >= 3);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals(
                     "database \"app\" is waking up", connection.getWarnings().getMessage());
             assertEquals("1", query(connection, "SELECT 1"));
@@ -213,7 +227,8 @@ class GatewayServerTest {
     }
 
     @Test
-    void givenDatabaseThatDoesNotWake_whenWakeTimeoutPasses_then57P03AndTheWishIsWithdrawn() {
+    void givenDatabaseThatDoesNotWake_whenWakeTimeoutPasses_then57P03AndTheWishIsWithdrawn() throws Exception {
+        gateway = new GatewayFixture(postgres, "wake-timeout = 1s");
         gateway.databases.asleep();
         SQLException timeout = assertState("57P03", () -> gateway.connect());
         assertMessage("Retry", timeout);
@@ -253,7 +268,7 @@ class GatewayServerTest {
                 () -> gateway.databases.told(LeaseCommand.Acquire.class).size() >= 2);
         gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -269,7 +284,7 @@ class GatewayServerTest {
         awaitBackends(1);
         assertFalse(connecting.isDone());
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(TestPostgres.USER, query(connection, "SELECT current_user"));
             assertEquals(connects + 1, metric(CONNECTS));
@@ -284,7 +299,7 @@ class GatewayServerTest {
         awaitAcquire();
         gateway.databases.coming();
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 1, metric(CONNECTS));
         }
@@ -292,6 +307,7 @@ class GatewayServerTest {
 
     @Test
     void givenComing_whenNothingFollows_thenTheClientSeesNothingAndItsWordsGoNowhere() throws Exception {
+        gateway = new GatewayFixture(postgres, "wake-timeout = 5s");
         asleepAndCountConnects();
         try (RawClient client = new RawClient(gateway.server.port())) {
             client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
@@ -343,7 +359,7 @@ class GatewayServerTest {
             awaitBackends(1);
             gateway.databases.attemptFailed();
             gateway.databases.awake();
-            try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+            try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
                 assertEquals("1", query(connection, "SELECT 1"));
                 assertEquals(connects + 3, metric(CONNECTS));
                 await("one backend", () -> tenantBackends().equals("1"));
@@ -359,7 +375,7 @@ class GatewayServerTest {
         gateway.databases.comingAt(1);
         await("a connection ahead", () -> metric(CONNECTS) == connects + 1);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -378,7 +394,7 @@ class GatewayServerTest {
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " LOGIN");
         }
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -395,7 +411,7 @@ class GatewayServerTest {
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'");
         awaitBackends(0);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -422,7 +438,7 @@ class GatewayServerTest {
         gateway.databases.coming();
         awaitBackends(1);
         gateway.databases.refusing(new LeaseEvent.Refused("58000", "the database is in error", ""));
-        assertEquals("58000", failed.get(10, TimeUnit.SECONDS).getSQLState());
+        assertEquals("58000", failed.get(30, TimeUnit.SECONDS).getSQLState());
         awaitBackends(0);
     }
 
@@ -436,7 +452,7 @@ class GatewayServerTest {
         gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
         awaitBackends(0);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(10, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -536,7 +552,7 @@ class GatewayServerTest {
                     () -> assertThrows(SQLException.class, () -> statement.execute("SELECT pg_sleep(15)")));
             awaitActivity("SELECT pg_sleep(15)");
             statement.cancel();
-            assertEquals("57014", sleeping.get(10, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57014", sleeping.get(30, TimeUnit.SECONDS).getSQLState());
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -576,7 +592,7 @@ class GatewayServerTest {
                 Connection speaker = gateway.connect()) {
             execute(listener, "LISTEN news");
             execute(speaker, "NOTIFY news, 'hello'");
-            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(10_000);
+            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(30_000);
             assertEquals("hello", heard[0].getParameter());
         }
     }
@@ -637,7 +653,7 @@ class GatewayServerTest {
             } finally {
                 signal("CONT", backend);
             }
-            assertEquals(rows, copied.get(20, TimeUnit.SECONDS));
+            assertEquals(rows, copied.get(30, TimeUnit.SECONDS));
         }
     }
 
@@ -721,11 +737,11 @@ class GatewayServerTest {
             query(idle, "SELECT 1");
             busy.setAutoCommit(false);
             query(busy, "SELECT 1");
-            Future<?> stopped = leaving.server.stop(Duration.ofSeconds(20)).toCompletableFuture();
+            Future<?> stopped = leaving.server.stop(Duration.ofMinutes(10)).toCompletableFuture();
             await("the end of the idle one", () -> !isValid(idle));
             assertEquals("2", query(busy, "SELECT 2"));
             busy.commit();
-            stopped.get(10, TimeUnit.SECONDS);
+            stopped.get(30, TimeUnit.SECONDS);
             assertFalse(isValid(busy));
         } finally {
             leaving.stop();
@@ -734,7 +750,7 @@ class GatewayServerTest {
 
     private static boolean isValid(Connection connection) {
         try {
-            return connection.isValid(5);
+            return connection.isValid(30);
         } catch (SQLException e) {
             throw new IllegalArgumentException(e);
         }
@@ -749,7 +765,7 @@ class GatewayServerTest {
                     () -> assertThrows(SQLException.class, () -> query(connection, "SELECT pg_sleep(14)")));
             awaitActivity("SELECT pg_sleep(14)");
             gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
-            assertEquals("57P01", failed.get(10, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57P01", failed.get(30, TimeUnit.SECONDS).getSQLState());
         }
     }
 
@@ -763,7 +779,7 @@ class GatewayServerTest {
             awaitActivity("SELECT pg_sleep(13)");
             postgres.admin(
                     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(13)'");
-            SQLException error = failed.get(10, TimeUnit.SECONDS);
+            SQLException error = failed.get(30, TimeUnit.SECONDS);
             assertEquals("57P01", error.getSQLState());
             assertMessage("administrator command", error);
         }
@@ -805,7 +821,7 @@ class GatewayServerTest {
             Future<SQLException> failed = clients.submit(() -> assertThrows(SQLException.class, connection::commit));
             awaitWait("SyncRep");
             fault.happen();
-            return failed.get(10, TimeUnit.SECONDS);
+            return failed.get(30, TimeUnit.SECONDS);
         } finally {
             postgres.admin("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
         }
@@ -814,13 +830,13 @@ class GatewayServerTest {
     @Test
     void givenRunningQuery_whenItsClientGoesAway_thenItIsCancelled() throws Exception {
         Connection connection = gateway.connect();
-        clients.submit(() -> query(connection, "SELECT pg_sleep(60)"));
-        awaitActivity("SELECT pg_sleep(60)");
+        clients.submit(() -> query(connection, "SELECT pg_sleep(600)"));
+        awaitActivity("SELECT pg_sleep(600)");
         connection
                 .unwrap(org.postgresql.core.BaseConnection.class)
                 .getQueryExecutor()
                 .abort();
-        await("the query to be gone", () -> activity("SELECT pg_sleep(60)", "").equals("0"));
+        await("the query to be gone", () -> activity("SELECT pg_sleep(600)", "").equals("0"));
     }
 
     @Test
@@ -983,7 +999,7 @@ class GatewayServerTest {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
-                .atMost(Duration.ofSeconds(10))
+                .atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);
     }

@@ -145,7 +145,7 @@ class HostileClientsTest {
             long grown = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - before;
             assertTrue(grown < 32L << 20, "direct memory grew by " + grown);
             for (Socket socket : halfOpen) {
-                socket.setSoTimeout(5_000);
+                socket.setSoTimeout(30_000);
                 while (socket.getInputStream().read() >= 0) {}
             }
         } finally {
@@ -324,7 +324,7 @@ class HostileClientsTest {
             SQLException refused =
                     assertThrows(SQLException.class, () -> gateway().connect());
             assertEquals("53300", refused.getSQLState());
-            assertTrue(only.isValid(5));
+            assertTrue(only.isValid(30));
         }
     }
 
@@ -342,7 +342,7 @@ class HostileClientsTest {
         start("");
         try (Connection connection = gateway().connect();
                 Statement statement = connection.createStatement()) {
-            gateway().server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(6, TimeUnit.SECONDS);
+            gateway().server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(30, TimeUnit.SECONDS);
             SQLException told = assertThrows(SQLException.class, () -> statement.execute("SELECT 1"));
             assertEquals("57P01", told.getSQLState());
             assertThrows(SQLException.class, () -> gateway().connect());

@@ -94,7 +94,7 @@ class ManyClientsTest {
             }));
         }
         for (Future<String> answer : answers) {
-            int connections = Integer.parseInt(answer.get(20, TimeUnit.SECONDS));
+            int connections = Integer.parseInt(answer.get(30, TimeUnit.SECONDS));
             assertTrue(connections <= SERVER_CONNECTIONS + 1, connections + " server connections");
         }
     }
@@ -111,8 +111,8 @@ class ManyClientsTest {
             Awaitility.await("both wait")
                     .until(() -> column(console, "SHOW POOLS", "cl_waiting").equals(List.of("2")));
             execute(console, "RESUME");
-            assertEquals("1", first.get(5, TimeUnit.SECONDS));
-            assertEquals("2", last.get(5, TimeUnit.SECONDS));
+            assertEquals("1", first.get(30, TimeUnit.SECONDS));
+            assertEquals("2", last.get(30, TimeUnit.SECONDS));
         }
     }
 
@@ -130,7 +130,7 @@ class ManyClientsTest {
             }
             gateway.databases.awake();
             execute(CLIENTS.getFirst(), "NOTIFY news, 'number " + i + "'");
-            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(5_000);
+            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(30_000);
             assertEquals(1, heard == null ? 0 : heard.length);
             assertEquals("number " + i, heard[0].getParameter());
         }

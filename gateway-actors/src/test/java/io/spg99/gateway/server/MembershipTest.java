@@ -58,7 +58,7 @@ class MembershipTest {
             Future<Connection> login = clients.submit(() -> gateway.connect());
             assertThrows(TimeoutException.class, () -> login.get(300, TimeUnit.MILLISECONDS));
             gateway.joinCluster();
-            try (Connection next = login.get(10, TimeUnit.SECONDS)) {
+            try (Connection next = login.get(30, TimeUnit.SECONDS)) {
                 assertEquals("2", query(next, "SELECT 2"));
             }
             running.commit();
@@ -92,7 +92,7 @@ class MembershipTest {
         assertFalse(login.isDone());
         gateway.joinCluster();
         gateway.databases.awake();
-        try (Connection client = login.get(10, TimeUnit.SECONDS)) {
+        try (Connection client = login.get(30, TimeUnit.SECONDS)) {
             assertEquals("2", query(client, "SELECT 2"));
         }
     }

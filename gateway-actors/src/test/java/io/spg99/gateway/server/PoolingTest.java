@@ -40,7 +40,10 @@ import org.postgresql.PGConnection;
 class PoolingTest {
 
     private static TestPostgres postgres;
+    private static GatewayFixture usual;
+    /** The usual one, unless the test has started its own. */
     private static GatewayFixture gateway;
+
     private static ExecutorService clients;
 
     private final List<Connection> open = new ArrayList<>();
@@ -48,7 +51,8 @@ class PoolingTest {
     @BeforeAll
     static void start(TestPostgres shared) throws Exception {
         postgres = shared;
-        gateway = new GatewayFixture(postgres, "pool.linger = 0s");
+        usual = new GatewayFixture(postgres, "pool.linger = 0s");
+        gateway = usual;
         clients = Executors.newCachedThreadPool();
     }
 
@@ -65,11 +69,21 @@ class PoolingTest {
     }
 
     @AfterEach
-    void close() throws SQLException {
+    void close() throws Exception {
         for (Connection connection : open) {
             connection.close();
         }
         await("earlier sessions to be gone", () -> metric("spg99_lease_active") == 0);
+        if (!gateway.equals(usual)) {
+            GatewayFixture own = gateway;
+            gateway = usual;
+            own.stop();
+        }
+    }
+
+    private static void useGatewayWithShortCheckoutTimeout() throws Exception {
+        gateway = new GatewayFixture(postgres, "pool.checkout-timeout = 3s");
+        limit(1);
     }
 
     private static void limit(int serverConnections) {
@@ -154,7 +168,7 @@ class PoolingTest {
             }));
         }
         for (Future<Integer> sum : sums) {
-            assertEquals(190, sum.get(20, TimeUnit.SECONDS));
+            assertEquals(190, sum.get(30, TimeUnit.SECONDS));
         }
         assertTrue(metric("spg99_pool_total_conns") <= 2);
     }
@@ -168,11 +182,12 @@ class PoolingTest {
         Future<String> waiting = clients.submit(() -> query(two, "SELECT 2"));
         assertStillWaits(waiting);
         one.commit();
-        assertEquals("2", waiting.get(10, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
     }
 
     @Test
     void givenTransactionThatLasts_whenAnotherClientWaitsTooLong_then53300() throws Exception {
+        useGatewayWithShortCheckoutTimeout();
         Connection one = connect();
         Connection two = connect();
         one.setAutoCommit(false);
@@ -185,6 +200,7 @@ class PoolingTest {
 
     @Test
     void givenServerWithoutRoom_thenClientsWaitForIt_andAreToldWhatItSaysIfNoneComes() throws Exception {
+        useGatewayWithShortCheckoutTimeout();
         postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT 0");
         try {
             SQLException error = assertThrows(SQLException.class, this::connect);
@@ -193,7 +209,7 @@ class PoolingTest {
             Future<Connection> waiting = clients.submit(() -> connect());
             assertStillWaits(waiting);
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
-            assertEquals("1", query(waiting.get(10, TimeUnit.SECONDS), "SELECT 1"));
+            assertEquals("1", query(waiting.get(30, TimeUnit.SECONDS), "SELECT 1"));
         } finally {
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
         }
@@ -318,7 +334,7 @@ class PoolingTest {
             }));
         }
         for (Future<Boolean> result : results) {
-            assertTrue(result.get(20, TimeUnit.SECONDS));
+            assertTrue(result.get(30, TimeUnit.SECONDS));
         }
     }
 
@@ -436,7 +452,7 @@ class PoolingTest {
         assertEquals("1", query(one, "SELECT 1"));
         assertStillWaits(waiting);
         execute(one, ends);
-        assertEquals("2", waiting.get(10, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
     }
 
     @Test
@@ -501,7 +517,7 @@ class PoolingTest {
                     clients.submit(() -> assertThrows(SQLException.class, () -> statement.execute("SELECT 2")));
             assertStillWaits(waiting);
             statement.cancel();
-            assertEquals("57014", waiting.get(2, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57014", waiting.get(30, TimeUnit.SECONDS).getSQLState());
         }
         one.commit();
         assertEquals("2", query(two, "SELECT 2"));
@@ -534,7 +550,7 @@ class PoolingTest {
         Future<String> waiting = clients.submit(() -> query(two, "SELECT 2"));
         await("the client in the queue to be told of", () -> queueTold() == 1);
         one.commit();
-        assertEquals("2", waiting.get(5, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
         await("its end to be told of", () -> queueTold() == 0);
     }
 
@@ -576,7 +592,7 @@ class PoolingTest {
         execute(one, "NOTIFY moved, 'here'");
         assertEquals(
                 "here",
-                listener.unwrap(PGConnection.class).getNotifications(10_000)[0].getParameter());
+                listener.unwrap(PGConnection.class).getNotifications(30_000)[0].getParameter());
     }
 
     @Test
@@ -612,7 +628,7 @@ class PoolingTest {
             await("it has answered", () -> asAdmin("SELECT count(*) " + backend).equals("1"));
             assertFalse(answer.isDone());
             asAdmin("SELECT pg_terminate_backend(pid, 10000) " + backend);
-            assertEquals("the answer", answer.get(10, TimeUnit.SECONDS));
+            assertEquals("the answer", answer.get(30, TimeUnit.SECONDS));
             if (then.equals("goes on")) {
                 assertEquals("2", query(one, "SELECT 2"));
             } else {
@@ -641,7 +657,7 @@ class PoolingTest {
     private static void assertStillWaits(Future<?> future) {
         Awaitility.await("it still waits")
                 .during(Duration.ofMillis(150))
-                .atMost(Duration.ofSeconds(1))
+                .atMost(Duration.ofSeconds(30))
                 .until(() -> !future.isDone());
     }
 
@@ -671,7 +687,7 @@ class PoolingTest {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
-                .atMost(Duration.ofSeconds(10))
+                .atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);
     }

@@ -38,7 +38,7 @@ final class RawClient implements AutoCloseable {
 
     RawClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(10_000);
+        socket.setSoTimeout(30_000);
         // Messages are written in parts, of which the second would wait 40 ms for the acknowledgement of the first.
         socket.setTcpNoDelay(true);
         in = new DataInputStream(socket.getInputStream());
@@ -182,7 +182,7 @@ final class RawClient implements AutoCloseable {
         try {
             while (in.read() >= 0) {}
         } catch (SocketTimeoutException e) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(30_000);
         }
     }
 

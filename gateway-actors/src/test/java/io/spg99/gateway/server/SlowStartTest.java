@@ -41,8 +41,8 @@ class SlowStartTest {
                     start.begin();
                     assertEquals(4, most(start));
                 })
-                .get(5, TimeUnit.SECONDS);
-        over.get(5, TimeUnit.SECONDS);
-        assertFalse(loop.submit(start::isUnderWay).get(5, TimeUnit.SECONDS));
+                .get(30, TimeUnit.SECONDS);
+        over.get(30, TimeUnit.SECONDS);
+        assertFalse(loop.submit(start::isUnderWay).get(30, TimeUnit.SECONDS));
     }
 }

@@ -67,11 +67,11 @@ class PostgresProcessTest {
     void givenServer_whenStoppedAndStartedAndBroken_thenItSaysWhatHappened() throws Exception {
         Path pgdata = initdb();
         PostgresProcess server = start(pgdata, QUIET);
-        server.ready().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        server.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
         assertTrue(server.isAlive());
-        int status = server.stop(PostgresProcess.Stop.FAST, Duration.ofSeconds(5))
+        int status = server.stop(PostgresProcess.Stop.FAST, Duration.ofMinutes(1))
                 .toCompletableFuture()
-                .get(10, TimeUnit.SECONDS);
+                .get(30, TimeUnit.SECONDS);
         assertEquals(0, status);
         assertTrue(PgControl.read(pgdata).isShutDown());
         assertFalse(Files.exists(pgdata.resolve("postmaster.pid")));
@@ -79,25 +79,25 @@ class PostgresProcessTest {
         PostgresProcess broken = start(pgdata, Map.of("shared_buffers", "none"));
         ExecutionException e = assertThrows(
                 ExecutionException.class,
-                () -> broken.ready().toCompletableFuture().get(10, TimeUnit.SECONDS));
+                () -> broken.ready().toCompletableFuture().get(30, TimeUnit.SECONDS));
         assertTrue(e.toString().contains("shared_buffers"), e.getMessage());
 
         PostgresProcess immediate = start(pgdata, QUIET);
-        immediate.ready().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        immediate.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
         immediate
                 .stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO)
                 .toCompletableFuture()
-                .get(5, TimeUnit.SECONDS);
+                .get(30, TimeUnit.SECONDS);
         assertFalse(PgControl.read(pgdata).isShutDown());
 
         PostgresProcess killed = start(pgdata, QUIET);
-        killed.ready().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        killed.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
         String segment = Files.readAllLines(pgdata.resolve("postmaster.pid"))
                 .get(6)
                 .strip()
                 .replaceFirst(".*\\s", "");
         killed.kill();
-        assertEquals(137, killed.exit().toCompletableFuture().get(5, TimeUnit.SECONDS));
+        assertEquals(137, killed.exit().toCompletableFuture().get(30, TimeUnit.SECONDS));
         PostgresProcess.removeRemains(pgdata);
         assertFalse(
                 Files.readAllLines(Path.of("/proc/sysvipc/shm")).stream()
@@ -117,7 +117,7 @@ class PostgresProcessTest {
                 false,
                 line -> {}));
 
-        assertEquals(137, server.exit().toCompletableFuture().get(10, TimeUnit.SECONDS));
+        assertEquals(137, server.exit().toCompletableFuture().get(30, TimeUnit.SECONDS));
         assertTrue(server.lastError().contains("/nowhere/library.so"), server.lastError());
     }
 

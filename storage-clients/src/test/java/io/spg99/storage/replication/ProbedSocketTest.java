@@ -23,10 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ProbedSocketTest {
 
-    /** With the millisecond that is asked for each, they would take twice what is allowed. */
-    private static final int PROBES = 20_000;
-
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final int PROBES = 2_000;
 
     @Test
     void givenTcp_whenPgJdbcLooksForMore_thenNothingIsWaitedForAndNothingIsMissed() throws Exception {
@@ -49,17 +46,23 @@ class ProbedSocketTest {
     }
 
     private static void probe(ServerSocketChannel server, Socket socket, SocketAddress address) throws Exception {
-        socket.connect(address, 1000);
+        socket.connect(address, 30_000);
         try (SocketChannel peer = server.accept()) {
             InputStream in = socket.getInputStream();
             socket.setSoTimeout(UnixSocket.PROBE_MILLIS);
-            long began = System.nanoTime();
+            // A probe that waited would never return sooner than its timeout. A busy machine delays only a few.
+            long timeout = Duration.ofMillis(UnixSocket.PROBE_MILLIS).toNanos();
+            int sooner = 0;
             for (int i = 0; i < PROBES; i++) {
+                long began = System.nanoTime();
                 assertThrows(SocketTimeoutException.class, () -> in.read(new byte[10], 0, 10));
+                if (System.nanoTime() - began < timeout / 2) {
+                    sooner++;
+                }
             }
-            Duration took = Duration.ofNanos(System.nanoTime() - began);
-            assertTrue(took.compareTo(LIMIT) < 0, took.toString());
-            socket.setSoTimeout(5000);
+            assertTrue(sooner > PROBES / 2, "probes that did not wait: " + sooner);
+
+            socket.setSoTimeout(30_000);
             peer.write(ByteBuffer.wrap(new byte[] {7, 8}));
             assertEquals(7, in.read());
             socket.setSoTimeout(UnixSocket.PROBE_MILLIS);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class PageserverTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final TimelineBase BASE = new TimelineBase(
             new TimelineId("0123456789abcdef0123456789abcdef"), 7, 4 << 20, new Lsn(0x1000000), new byte[160]);
 
@@ -265,14 +265,16 @@ class PageserverTest {
     @Test
     void givenADatabaseThatStopped_whenTheRetentionTimeHasPassed_thenWhatWasReplacedIsDeletedUntilNothingIsLeft()
             throws Exception {
+        Duration retention = Duration.ofMillis(300);
         ActorRef<PageserverCommand> forgetful =
-                KIT.spawn(Pageserver.create(SETTINGS.withRetention(Duration.ofMillis(300)), maker, Clock.systemUTC()));
+                KIT.spawn(Pageserver.create(SETTINGS.withRetention(retention), maker, Clock.systemUTC()));
         maker.left.set(1);
         maker.collectionFailures.set(1);
+        long began = System.nanoTime();
         advance(forgetful, 0x1001000, true, false);
         expectSnapshot(0x1001000);
-        assertEquals(null, maker.collections.poll(100, TimeUnit.MILLISECONDS), "nothing is old yet");
         maker.collected();
+        assertTrue(System.nanoTime() - began >= retention.toNanos(), "nothing is deleted before it is old");
         maker.collected();
         maker.collected();
         assertEquals(null, maker.collections.poll(600, TimeUnit.MILLISECONDS), "nothing is left");
@@ -289,7 +291,7 @@ class PageserverTest {
         maker.next();
         pageserver.tell(new PageserverCommand.Forget(BASE.timeline(), asker.getRef()));
         asker.expectMessage(PATIENCE, new PageserverReply.Forgotten(BASE.timeline()));
-        assertTrue(maker.interrupted.await(1, TimeUnit.SECONDS));
+        assertEquals(0, maker.interrupted.getCount(), "the worker was interrupted before the answer");
     }
 
     @Test

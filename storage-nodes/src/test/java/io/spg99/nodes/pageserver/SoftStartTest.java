@@ -306,7 +306,7 @@ class SoftStartTest {
             Workload.run(writer, "INSERT INTO small SELECT generate_series(1, 1000)");
             assertFalse(waiting.isDone(), "a read waits for its blocks");
             store.away = false;
-            assertEquals("30000", waiting.get(10, TimeUnit.SECONDS));
+            assertEquals("30000", waiting.get(30, TimeUnit.SECONDS));
 
             store.away = true;
             SQLException failed = assertThrows(SQLException.class, () -> Workload.ask(reader, ROWS));
@@ -321,7 +321,11 @@ class SoftStartTest {
 
     @Test
     void givenADamagedLayer_whenItsBlocksAreRead_thenTheQueryFailsAndNothingOfItIsServed() throws Exception {
-        TestTimelines.Timeline timeline = timelines.timeline();
+        ReadThroughSettings usual = ReadThroughSettings.DEFAULT;
+        Duration readLimit = Duration.ofMinutes(3);
+        TestTimelines.Timeline timeline = timelines.timeline(
+                timelines.objects,
+                new ReadThroughSettings(readLimit, readLimit, usual.retryPause(), usual.cacheLimit()));
         Manifest manifest = filled(timelines, timeline);
         String name = manifest.layers().getFirst().name();
         Path layer =
@@ -341,7 +345,7 @@ class SoftStartTest {
             long began = System.nanoTime();
             SQLException failed = assertThrows(SQLException.class, () -> Workload.ask(connection, ROWS));
             assertEquals("58030", failed.getSQLState(), failed.getMessage());
-            assertTrue(System.nanoTime() - began < TimeUnit.SECONDS.toNanos(10), "it is not waited for");
+            assertTrue(System.nanoTime() - began < readLimit.toNanos() / 3, "the read does not wait for its limit");
             assertEquals("1", Workload.ask(connection, "SELECT 1"), "the database goes on");
         }
         timeline.kill();

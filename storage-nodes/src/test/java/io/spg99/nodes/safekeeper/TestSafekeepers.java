@@ -35,7 +35,7 @@ import org.awaitility.Awaitility;
 /** Three Safekeepers in one ActorSystem, each with its own directory; they can be stopped and started again. */
 public final class TestSafekeepers implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(15);
+    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final ActorTestKit kit = ActorTestKit.create();
     private final Path root;

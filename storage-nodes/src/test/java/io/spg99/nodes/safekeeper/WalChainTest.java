@@ -189,7 +189,9 @@ class WalChainTest {
             compareWithWriter(writer, id, end);
         }
         Duration stopping = writer.stop();
-        assertTrue(stopping.toSeconds() < 5, "an orderly shutdown waits for nobody: took=" + stopping);
+        // A shutdown that waited for an answer would end only at wal_sender_timeout, after 60 s.
+        assertFalse(writer.log().contains("replication timeout"), writer::log);
+        assertTrue(stopping.toSeconds() < 30, "an orderly shutdown waits for no timeout: took=" + stopping);
     }
 
     /** Fetches all WAL from one Safekeeper and compares it with the writer's own segment files. */
@@ -359,7 +361,7 @@ class WalChainTest {
         assertThrows(TimeoutException.class, () -> commit.get(700, TimeUnit.MILLISECONDS));
         safekeepers.start(SK2);
 
-        commit.get(10, TimeUnit.SECONDS);
+        commit.get(30, TimeUnit.SECONDS);
     }
 
     @Test

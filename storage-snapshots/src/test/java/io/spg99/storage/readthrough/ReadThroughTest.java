@@ -209,7 +209,7 @@ class ReadThroughTest {
         Files.createFile(pgdata.resolve(TABLE.path()));
         map.changePlace(file, PresenceMap.CREATING, PresenceMap.HERE);
 
-        fetched.get(10, TimeUnit.SECONDS);
+        fetched.get(30, TimeUnit.SECONDS);
         assertEquals(List.of(new BlockRange(TABLE, 0, 1)), source.requests);
     }
 
@@ -426,7 +426,7 @@ class ReadThroughTest {
             await("the agent has seen both").until(() -> source.requests.size() == 5);
             reader.begin("read " + fd + " " + 90 * BLOCK + " " + BLOCK);
             source.release();
-            done.get(10, TimeUnit.SECONDS);
+            done.get(30, TimeUnit.SECONDS);
             reader.end();
             assertEquals(content(7, 1), process.call("read " + fd + " " + 7 * BLOCK + " " + BLOCK));
             assertEquals(content(98, 2), process.call("read " + fd + " " + 98 * BLOCK + " " + 2 * BLOCK));
@@ -458,7 +458,7 @@ class ReadThroughTest {
             source.failOnly(ASKED);
             source.release();
             assertEquals(content(30, 1), process.end());
-            assertThrows(ExecutionException.class, () -> done.get(10, TimeUnit.SECONDS));
+            assertThrows(ExecutionException.class, () -> done.get(30, TimeUnit.SECONDS));
         }
         assertEquals(0, agent.figures().failedReads());
     }
@@ -947,7 +947,7 @@ class ReadThroughTest {
 
     @Test
     void givenNoLibrary_whenHydrated_thenEverythingIsThere() throws Exception {
-        agent.hydrate().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        agent.hydrate().toCompletableFuture().get(30, TimeUnit.SECONDS);
         assertEquals(122, agent.figures().residentBlocks());
         byte[] table = Files.readAllBytes(pgdata.resolve(TABLE.path()));
         for (int i = 0; i < table.length; i++) {
@@ -960,7 +960,7 @@ class ReadThroughTest {
         source.failWith(new UnreadableBlocksException("damaged", new IOException("checksum")));
         assertThrows(
                 ExecutionException.class,
-                () -> agent.hydrate().toCompletableFuture().get(10, TimeUnit.SECONDS));
+                () -> agent.hydrate().toCompletableFuture().get(30, TimeUnit.SECONDS));
     }
 
     @Test

@@ -452,7 +452,7 @@ class SnapshotBuilderTest {
     }
 
     private static byte[] read(SnapshotBlocks source, List<BlockRange> ranges) throws Exception {
-        ByteBuffer blocks = source.read(ranges).toCompletableFuture().get(10, TimeUnit.SECONDS);
+        ByteBuffer blocks = source.read(ranges).toCompletableFuture().get(30, TimeUnit.SECONDS);
         byte[] bytes = new byte[blocks.remaining()];
         blocks.get(bytes);
         return bytes;

@@ -164,7 +164,7 @@ class WalServerTest {
         assertThrows(TimeoutException.class, () -> rest.get(400, TimeUnit.MILLISECONDS));
         served.quorum(wal.end());
 
-        assertArrayEquals(expected(middle, wal.end()), rest.get(10, TimeUnit.SECONDS));
+        assertArrayEquals(expected(middle, wal.end()), rest.get(30, TimeUnit.SECONDS));
     }
 
     @Test
@@ -184,7 +184,7 @@ class WalServerTest {
         assertThrows(TimeoutException.class, () -> rest.get(400, TimeUnit.MILLISECONDS));
         served.quorum(wal.end());
 
-        assertArrayEquals(expected(middle, wal.end()), rest.get(10, TimeUnit.SECONDS));
+        assertArrayEquals(expected(middle, wal.end()), rest.get(30, TimeUnit.SECONDS));
     }
 
     @Test
@@ -230,7 +230,7 @@ class WalServerTest {
 
     private void assertEnds(byte[] bytes) throws IOException {
         try (Socket socket = new Socket(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), server.port())) {
-            socket.setSoTimeout(5000);
+            socket.setSoTimeout(30_000);
             try {
                 new DataOutputStream(socket.getOutputStream()).write(bytes);
                 while (socket.getInputStream().read() >= 0) {

@@ -84,7 +84,8 @@ class StartupDecoderTest {
         for (int i = 0; i < good.length * 8; i++) {
             byte[] mutated = good.clone();
             mutated[i / 8] ^= (byte) (1 << i % 8);
-            decoder.decode(Unpooled.wrappedBuffer(mutated));
+            assertConsumesAtMostOnePacket(mutated);
+            assertConsumesAtMostOnePacket(ByteBufUtil.getBytes(Unpooled.wrappedBuffer(mutated, good)));
         }
         for (int i = 0; i < 5_000; i++) {
             byte[] noise = new byte[random.nextInt(64)];
@@ -94,7 +95,29 @@ class StartupDecoderTest {
                 noise[1] = 0;
                 noise[2] = 0;
             }
-            decoder.decode(Unpooled.wrappedBuffer(noise));
+            assertConsumesAtMostOnePacket(noise);
+        }
+    }
+
+    /** A whole packet is consumed to its last byte, even a malformed one. Of anything else no byte is. */
+    private void assertConsumesAtMostOnePacket(byte[] bytes) {
+        ByteBuf in = Unpooled.wrappedBuffer(bytes);
+        boolean hasLength = bytes.length >= Integer.BYTES;
+        int length = hasLength ? in.getInt(0) : 0;
+        String input = ByteBufUtil.hexDump(bytes);
+
+        Decoded<StartupPacket> answer = decoder.decode(in);
+
+        int consumed = bytes.length - in.readableBytes();
+        if (hasLength && (length < 8 || length > MAX)) {
+            assertInstanceOf(Decoded.Malformed.class, answer, input);
+            assertEquals(0, consumed, input);
+        } else if (!hasLength || length > bytes.length) {
+            assertInstanceOf(Decoded.NeedMore.class, answer, input);
+            assertEquals(0, consumed, input);
+        } else {
+            assertTrue(answer instanceof Decoded.Message || answer instanceof Decoded.Malformed, input);
+            assertEquals(length, consumed, input);
         }
     }
 }

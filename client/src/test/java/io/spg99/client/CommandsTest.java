@@ -3,10 +3,11 @@ package io.spg99.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.client.FakePlatform.Outcome;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -186,6 +187,10 @@ class CommandsTest {
 
     @Test
     void aProgramIsGivenItsPasswordInTheEnvironmentAndItsArgumentsAsTheyAre() {
+        assumeTrue(
+                Stream.of(System.getenv("PATH").split(":", -1))
+                        .anyMatch(path -> Files.isExecutable(Path.of(path, "psql"))),
+                "psql is not installed");
         String script = FakePlatform.run(
                         Map.of(
                                 "SPG99_URL",
@@ -204,7 +209,6 @@ class CommandsTest {
                         "-o",
                         "x y")
                 .out();
-        assumeFalse(script.isEmpty(), "psql is not installed");
         String last = script.lines().toList().getLast();
         assertEquals("exec 'psql' '-c' 'SELECT '\\''it'\\'''\\''s'\\''' '-o' 'x y'", last);
         assertTrue(script.contains("export 'PGPASSWORD=geheim'\n"), script);

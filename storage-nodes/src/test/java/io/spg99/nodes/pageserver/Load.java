@@ -73,6 +73,7 @@ final class Load {
     private final List<Thread> threads = new ArrayList<>();
     private final Map<String, Throwable> failures = new ConcurrentSkipListMap<>();
     private @Nullable Process pgbench;
+    private boolean pgbenchMissing;
     private long benchAcknowledged;
 
     Load(TestTimelines.Timeline timeline) {
@@ -142,8 +143,13 @@ final class Load {
             pgbench = builder.start();
             pgbench.getOutputStream().close();
         } catch (IOException e) {
-            pgbench = null; // Not installed. Our own clients do the same.
+            pgbench = null;
+            pgbenchMissing = true;
         }
+    }
+
+    boolean ranWithoutPgbench() {
+        return pgbenchMissing;
     }
 
     private interface Step {

@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
@@ -43,6 +44,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.opentest4j.TestAbortedException;
 
 /** Snapshots by real PostgreSQL over the WAL of real writers. */
 @Slow
@@ -198,6 +200,9 @@ class RedoWorkerTest {
                             .functionCounter()
                             .count(),
                     rounds.load);
+            assumeFalse(rounds.load.ranWithoutPgbench(), "pgbench is not installed: only the other clients ran");
+        } catch (TestAbortedException e) {
+            throw e;
         } catch (AssertionError | Exception e) {
             throw new AssertionError("seed=" + seed, e);
         }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -162,6 +163,7 @@ class CancelTest {
 
     @ParameterizedTest
     @EnumSource
+    @Slow
     void givenKeysThatAreNotTheSessions_whenCancelled_thenNothingHappens(Asked asked) throws Exception {
         Client gone = new Client();
         gone.close();

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -306,6 +307,7 @@ class GatewayServerTest {
     }
 
     @Test
+    @Slow
     void givenComing_whenNothingFollows_thenTheClientSeesNothingAndItsWordsGoNowhere() throws Exception {
         gateway = new GatewayFixture(postgres, "wake-timeout = 5s");
         asleepAndCountConnects();
@@ -598,6 +600,7 @@ class GatewayServerTest {
     }
 
     @Test
+    @Slow
     void givenCopyOf100MegabytesEachWay_whenRunning_thenMemoryStaysFlat() throws Exception {
         int rows = 100_000;
         long bytes = rows * 1000L;
@@ -625,6 +628,7 @@ class GatewayServerTest {
     }
 
     @Test
+    @Slow
     void givenBackendThatStopsReading_whenCopyingIn_thenTheClientWaitsAndTheGatewayDoesNotCollect() throws Exception {
         int rows = 100_000;
         long bytes = rows * 1000L;
@@ -658,6 +662,7 @@ class GatewayServerTest {
     }
 
     @Test
+    @Slow
     void givenSlowReaderOfALargeResult_whenReading_thenTheGatewayDoesNotCollectIt() throws Exception {
         try (Connection connection = gateway.connect()) {
             connection.setAutoCommit(false);

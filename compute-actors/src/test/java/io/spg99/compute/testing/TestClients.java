@@ -21,7 +21,7 @@ public final class TestClients {
         properties.setProperty("sslrootcert", identity.ca().toString());
         properties.setProperty("sslcert", identity.certificate().toString());
         properties.setProperty("sslkey", identity.keyDer().toString());
-        properties.setProperty("loginTimeout", "10");
+        properties.setProperty("loginTimeout", "30");
         return properties;
     }
 

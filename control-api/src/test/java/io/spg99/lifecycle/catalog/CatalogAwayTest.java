@@ -22,6 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,10 +89,17 @@ class CatalogAwayTest {
         door.shut();
         CompletableFuture<Optional<TenantDirectory.Tenant>> login = login().toCompletableFuture();
         assertThrows(TimeoutException.class, () -> login.get(WAIT.toMillis() + 500, TimeUnit.MILLISECONDS));
+        Awaitility.await("the pool keeps one attempt to connect open").until(CatalogAwayTest::attemptIsOpen);
         door.open();
         assertEquals(
                 tenant.tenant().pgUser(),
                 login.get(30, TimeUnit.SECONDS).orElseThrow().pgUser());
+    }
+
+    private static boolean attemptIsOpen() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Stream::of)
+                .anyMatch(frame -> frame.getClassName().equals(PatientDataSource.class.getName()));
     }
 
     /** A pool that saw the attempt fail would pause for longer and longer before its next one. */

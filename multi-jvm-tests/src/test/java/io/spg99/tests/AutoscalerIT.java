@@ -17,9 +17,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Nobody asks for anything: load alone moves a database up, idleness down and to sleep. */
 @Slow
+@Isolated
 class AutoscalerIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);

@@ -8,8 +8,10 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Slow
+@Isolated
 class BulkLoadIT {
 
     @Test

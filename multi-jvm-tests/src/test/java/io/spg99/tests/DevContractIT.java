@@ -33,9 +33,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What {@code ./spg99 dev} promises about itself: files, ports, signals, and what is left behind. */
 @Slow
+@Isolated
 class DevContractIT {
 
     /** A program that has not stopped within the time it promises halts itself, with exit code 1. */

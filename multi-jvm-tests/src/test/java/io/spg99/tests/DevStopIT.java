@@ -22,9 +22,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** SIGINT and SIGTERM end everything within 10 s, also if something hangs. */
 @Slow
+@Isolated
 class DevStopIT {
 
     /** Two promises of the product. Timers keep them, so the speed of the machine hardly matters. */

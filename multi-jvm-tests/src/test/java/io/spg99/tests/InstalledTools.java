@@ -6,6 +6,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,14 +20,17 @@ public final class InstalledTools {
         return Path.of(System.getProperty("spg99.tools"), name);
     }
 
-    /**
-     * Returns the class path of the previous release, or of the build whose jars {@code -Dspg99.other.build=DIR}
-     * names. Skips the test if there is neither.
-     */
+    /** The directory of jars that {@code -Dspg99.other.build=DIR} names. */
+    public static Optional<Path> otherBuild() {
+        return Optional.ofNullable(System.getProperty("spg99.other.build")).map(Path::of);
+    }
+
+    /** Returns the class path of {@link #otherBuild}, or else of the previous release. Skips the test without either. */
     public static String previousRelease() throws IOException {
-        String named = System.getProperty("spg99.other.build");
-        Path jars = named == null ? directory("previous-release/lib") : Path.of(named);
-        assumeTrue(named != null || Files.isDirectory(jars), "the previous release is not built: run .ci/install");
+        Path jars = otherBuild().orElse(directory("previous-release/lib"));
+        assumeTrue(
+                otherBuild().isPresent() || Files.isDirectory(jars),
+                "the previous release is not built: run .ci/install");
         try (Stream<Path> files = Files.list(jars)) {
             return files.map(Path::toString).sorted().collect(Collectors.joining(File.pathSeparator));
         }

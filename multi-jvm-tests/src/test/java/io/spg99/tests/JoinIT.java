@@ -23,9 +23,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A platform of five machines, each with an address and a directory of its own, from the first node to the first query. */
 @Slow
+@Isolated
 class JoinIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();

@@ -16,6 +16,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 final class SharedDev implements ParameterResolver {
 
+    /** The classes that use the platform take this lock, because they stop and count its databases. */
+    static final String LOCK = "shared dev";
+
     /** Closed by JUnit at the end of the run. */
     private static final class Running implements AutoCloseable {
         private final Path directory;

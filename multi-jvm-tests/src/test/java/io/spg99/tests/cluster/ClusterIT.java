@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
@@ -46,11 +47,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Any machine of a platform may go, in order or not. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Isolated
 class ClusterIT {
 
     private static final Duration CLIENTS_PAUSE = Duration.ofMillis(25);
@@ -181,7 +184,9 @@ class ClusterIT {
         }
     }
 
+    /** The next test makes the same checks while it changes the version, so only {@code -Plong} runs both. */
     @Test
+    @LongRunning
     @Order(2)
     void whenAllNodesAreRestartedOneAfterTheOther_thenNoTransactionFails() throws Exception {
         restartAll(Optional.empty(), Set.of(GOING));
@@ -191,8 +196,8 @@ class ClusterIT {
     @Order(3)
     void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
         restartAll(Optional.of(InstalledTools.previousRelease()), Set.of(GOING));
-        // Gateways of earlier builds do not wait for transactions.
-        restartAll(Optional.empty(), Set.of(GOING, UNKNOWN));
+        // The Gateways of builds before the previous release do not wait for transactions.
+        restartAll(Optional.empty(), InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
     }
 
     /** @param told what a Gateway that goes tells its clients, each of them once */

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Each machine in turn is lost in each way, then two at once, then the network between control nodes: {@code mvn verify -Plong}. Every build
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.TestInstance;
  */
 @LongRunning
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Isolated
 class MachineFaultsIT {
 
     private final Random random = Seed.random();

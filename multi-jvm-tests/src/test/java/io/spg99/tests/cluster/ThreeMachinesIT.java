@@ -29,9 +29,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What docs/CLUSTER.md tells its readers to type, typed on three machines with the package. */
 @Slow
+@Isolated
 class ThreeMachinesIT {
 
     /** A command, and in the comment behind it where it is typed. */

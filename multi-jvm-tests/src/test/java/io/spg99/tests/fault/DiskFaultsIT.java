@@ -37,10 +37,12 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Rule W7: a Safekeeper whose disk fails stops, says why, acknowledges nothing, and recovers. */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class DiskFaultsIT {
 
     private static final int CLIENTS = 4;

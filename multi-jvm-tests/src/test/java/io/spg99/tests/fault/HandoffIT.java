@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGConnection;
@@ -42,6 +43,7 @@ import org.postgresql.PGStatement;
 /** A writer's profile changes while clients are at work: nobody notices more than a pause, whatever dies on the way. */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class HandoffIT {
 
     private static final List<String> PROFILES = List.of("L1", "L2", "L3", "L4", "L5");

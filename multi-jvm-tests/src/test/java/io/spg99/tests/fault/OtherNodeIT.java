@@ -25,10 +25,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Two nodes, each a JVM of its own: a writer moves from one to the other, and either is lost. */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class OtherNodeIT {
 
     private final Platform platform;

@@ -19,9 +19,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Safekeepers are lost for good, one after the other, and empty ones at other addresses come in their place. */
 @Slow
+@Isolated
 class ReplacedSafekeepersIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Safekeepers that are slow or cut off, each behind a link of its own: a commit takes as long as the second fastest of them
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class SlowSafekeeperIT {
 
     private static final Duration DELAY = Duration.ofMillis(300);

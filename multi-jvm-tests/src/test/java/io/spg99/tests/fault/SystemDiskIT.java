@@ -23,9 +23,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The disk fills up under the PostgreSQL of journal and catalog. It needs a cluster of its own, so it is not in every build. */
 @LongRunning
+@Isolated
 class SystemDiskIT {
 
     private static final int DISK_MEGABYTES = 400;

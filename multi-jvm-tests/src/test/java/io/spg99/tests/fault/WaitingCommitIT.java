@@ -21,10 +21,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Rule W8 from end to end: what may happen, through the Gateway, to a commit that waits for the quorum. */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class WaitingCommitIT {
 
     private static final Duration WHILE = Duration.ofMillis(500);

@@ -23,12 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The writer dies, or does not die when it should have. */
 @Slow
 @ExtendWith(SharedPlatform.class)
+@Isolated
 class WriterFaultsIT {
 
     /** What is killed of the running compute. */

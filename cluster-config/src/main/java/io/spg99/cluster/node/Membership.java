@@ -59,6 +59,7 @@ final class Membership {
                 .ifPresent(setups::add);
         ActorSystem<T> system =
                 ActorSystem.create(guardian, SYSTEM, ActorSystemSetup.create(setups.toArray(Setup[]::new)));
+        RemotingShutdown.limit(system);
         Cluster cluster = Cluster.get(system);
         // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
         List<Address> seeds = settings.seeds().stream()

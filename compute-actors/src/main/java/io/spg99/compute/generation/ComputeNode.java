@@ -135,7 +135,7 @@ public class ComputeNode implements AutoCloseable {
     @Override
     public void close() {
         provisioner.close();
-        cleanup.endAllProcesses();
+        cleanup.close();
     }
 
     /** Returns a port that is free now. Another process can take it before the server does. */

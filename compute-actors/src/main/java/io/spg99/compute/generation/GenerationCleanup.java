@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Removes the processes and files that generations leave on a node. It is thread-safe, and its removals block. */
+/** Removes the processes and files that generations leave on a node. It is thread-safe, and its methods block. */
 final class GenerationCleanup {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
@@ -25,6 +25,7 @@ final class GenerationCleanup {
     private final StartFiles images;
     private final PostgresLauncher launcher;
     private final ServerLogs logs;
+    private final Trash trash;
 
     /** The data directories of generations that may have processes. */
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
@@ -34,6 +35,7 @@ final class GenerationCleanup {
         this.images = images;
         this.launcher = launcher;
         this.logs = logs;
+        this.trash = new Trash(run.trash());
     }
 
     /** Records that processes may run in {@code pgdata} until its generation is removed. */
@@ -42,7 +44,7 @@ final class GenerationCleanup {
     }
 
     /**
-     * Removes all that is left of a generation.
+     * Ends a generation's processes, and moves its data directory to the {@link Trash}.
      *
      * @param saveShutdownState whether to save the state of a clean shutdown for the next generation
      * @return true if PostgreSQL had shut down cleanly, or was never started
@@ -57,7 +59,8 @@ final class GenerationCleanup {
         if (saveShutdownState && clean && Files.exists(PgControl.file(pgdata))) {
             saveShutdownState(spec, pgdata);
         }
-        images.discard(spec.image(), pgdata);
+        images.release(pgdata);
+        trash.add(pgdata, moved -> images.discard(spec.image(), moved));
         deleteIfEmpty(run.database(spec));
         return clean;
     }
@@ -67,8 +70,8 @@ final class GenerationCleanup {
         PostgresProcess.removeRemains(run.pgdata(spec));
     }
 
-    /** Ends the processes of all generations that were not removed. */
-    void endAllProcesses() {
+    /** Ends the processes of all generations that were not removed, and gives the trash a moment to empty. */
+    void close() {
         for (Path pgdata : inUse) {
             try {
                 PostgresProcess.removeRemains(pgdata);
@@ -76,17 +79,21 @@ final class GenerationCleanup {
                 LOG.warn("processes of a generation are left: pgdata={} reason={}", pgdata, e.toString());
             }
         }
+        trash.close();
     }
 
     /** Removes the processes and files that an earlier run of the program left in the run directory. */
     void removeEarlierRun() throws IOException {
+        trash.resume();
         for (Path database : directories(run.root())) {
-            if (database.equals(run.tls())) {
+            if (database.equals(run.tls()) || database.equals(run.trash())) {
                 continue;
             }
             for (Path directory : directories(database)) {
                 LOG.info("removing a generation that an earlier run left: directory={}", directory);
-                removeDirectory(directory);
+                removeProcessesAndSockets(directory);
+                images.release(directory);
+                trash.add(directory, images::remove);
             }
             deleteIfEmpty(database);
         }

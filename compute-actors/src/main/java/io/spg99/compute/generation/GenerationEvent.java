@@ -148,8 +148,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
     }
 
     /**
-     * No process of this generation is left; nor its directory, unless it crashed while it served: that is removed a while later. The
-     * last event.
+     * The last event. No process of this generation is left. Its files are deleted in the background.
      *
      * @param orderly true if the server shut down cleanly on request
      * @param reason  what happened, for {@code last_error} and the log; no secrets

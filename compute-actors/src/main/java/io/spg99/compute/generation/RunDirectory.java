@@ -14,6 +14,7 @@ import java.util.Optional;
  * &lt;run&gt;/&lt;databaseId&gt;/&lt;generation&gt;   PGDATA
  * &lt;run&gt;/.tls                        the node's identity, for PostgreSQL to read
  * &lt;run&gt;/.spare                      data directories of spare servers
+ * &lt;run&gt;/.trash                      data directories that are being deleted
  * </pre>
  *
  * A database id cannot begin with a dot, so these names never collide.
@@ -22,6 +23,7 @@ final class RunDirectory {
 
     private static final String TLS_DIRECTORY = ".tls";
     private static final String SPARE_DIRECTORY = ".spare";
+    private static final String TRASH_DIRECTORY = ".trash";
 
     /** A file in PGDATA that names the socket directory, if that is not PGDATA itself. */
     private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
@@ -45,6 +47,10 @@ final class RunDirectory {
 
     Path spares() {
         return root.resolve(SPARE_DIRECTORY);
+    }
+
+    Path trash() {
+        return root.resolve(TRASH_DIRECTORY);
     }
 
     /** The parent of the data directories of all generations of this database. */

@@ -21,7 +21,8 @@ import java.util.concurrent.Callable;
  *
  * Only a generation that serves runs SETTLE, and a HandOver that was not prepared stops the server as Stop does. After
  * a crash Ended is sent early because clients are waiting for the next generation. If HandOver has arrived before the
- * cleanup begins, the last two columns are those of HandOver, whatever the cause.
+ * cleanup begins, the last two columns are those of HandOver, whatever the cause. The removal only renames the data
+ * directory, and the {@link Trash} deletes it later.
  */
 final class Shutdown {
 

@@ -173,18 +173,21 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
-    public void discard(String image, Path pgdata) throws IOException {
+    public void release(Path directory) throws IOException {
         if (caches.isPresent()) {
-            caches.get().end(pgdata);
+            caches.get().end(directory);
         }
+    }
+
+    @Override
+    public void discard(String image, Path pgdata) throws IOException {
+        release(pgdata);
         images.discard(image, pgdata);
     }
 
     @Override
     public void remove(Path directory) throws IOException {
-        if (caches.isPresent()) {
-            caches.get().end(directory);
-        }
+        release(directory);
         images.remove(directory);
     }
 }

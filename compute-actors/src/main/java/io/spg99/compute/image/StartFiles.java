@@ -84,6 +84,12 @@ public interface StartFiles {
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
 
     /**
+     * Ends the read-through cache of a directory that no server uses any more, and removes what belongs to the directory
+     * elsewhere. The directory may then be renamed before it is discarded or removed. Blocks briefly.
+     */
+    default void release(Path directory) throws IOException {}
+
+    /**
      * Takes back what {@link #layOut} made, for good: afterwards {@code pgdata} does not exist, nor does anything that a
      * generation wrote there. Nothing uses it any more. Blocks.
      */

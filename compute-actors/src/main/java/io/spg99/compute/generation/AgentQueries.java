@@ -135,9 +135,9 @@ final class AgentQueries {
     }
 
     /** Prepares a clean stop: at the next start, sequences continue without a gap and the owner role can log in. */
-    void settle(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
+    void settle(GenerationSpec spec, WriterAddress writer, Runnable progress) throws IOException, SQLException {
         Path socket = socket(writer);
-        ManagedConfiguration.settleSequences(spec, socket);
+        StopPreparation.run(spec, socket, run.pgdata(spec), progress);
         try (Connection connection = AgentSession.open(socket)) {
             ManagedConfiguration.apply(connection, spec);
         }
@@ -146,7 +146,7 @@ final class AgentQueries {
 
     /** Prepares for a handoff that may come soon. */
     FinalCommit prepareFinalCommit(GenerationSpec spec, WriterAddress writer) throws SQLException {
-        return FinalCommit.open(spec, socket(writer));
+        return FinalCommit.open(spec, socket(writer), run.pgdata(spec));
     }
 
     /** Disables the database's login triggers if one of them has refused the owner role. */

@@ -61,7 +61,12 @@ final class AgentSession {
         return open(socket, database, options, Duration.ZERO);
     }
 
-    private static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
+    /** The value of the startup parameter {@code options}: the agent's own settings, and then {@code more}. */
+    static String settings(String more) {
+        return OWN_SETTINGS + " " + more;
+    }
+
+    static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("user", BaseImages.SUPERUSER);
         properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
@@ -72,7 +77,7 @@ final class AgentSession {
         // Fewer round trips: all is in the startup packet, and nothing is prepared.
         properties.setProperty("assumeMinServerVersion", "17");
         properties.setProperty("preferQueryMode", "simple");
-        properties.setProperty("options", OWN_SETTINGS + " " + options);
+        properties.setProperty("options", settings(options));
         properties.setProperty("socketTimeout", String.valueOf(limit.toSeconds()));
         String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
         Connection connection = new Driver().connect("jdbc:postgresql://localhost/" + name, properties);

@@ -53,7 +53,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
  * own state: {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
- * {@link StatementMonitor}, {@link LoginSync} and {@link DeferredTasks} while it serves; {@link Shutdown} at its end.
+ * {@link StatementMonitor}, {@link LoginSync}, {@link DeferredTasks} and {@link Maintenance} while it serves;
+ * {@link Shutdown} at its end.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
@@ -78,6 +79,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final StatementMonitor statements;
     private final LoginSync logins;
     private final DeferredTasks deferredTasks;
+    private final Maintenance maintenance;
     private final Standby standby;
     private final Shutdown shutdown;
     private final Startup startup;
@@ -131,6 +133,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.statements = new StatementMonitor(shared, server);
         this.logins = new LoginSync(shared, server);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
+        this.maintenance = new Maintenance(shared, server);
         this.standby = new Standby(shared);
         this.shutdown = new Shutdown(shared, server, standby, statements);
         this.startup = new Startup(shared, server);
@@ -164,7 +167,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsKnown known -> logins.onAcknowledged();
-            case GenerationCommand.PrepareHandOver prepare -> shutdown.prepareHandOver();
+            case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
+            case GenerationCommand.Maintain maintain -> maintenance.startWhileIdle();
+            case GenerationCommand.MaintainAtStop maintain -> maintenance.requestAtStop();
+            case GenerationCommand.EndMaintenance end -> maintenance.interrupt();
             case GenerationCommand.HandOver handOver -> onHandOver();
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
@@ -174,6 +180,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case InternalCommand.LoginsChanged changed -> logins.sync();
             case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
             case InternalCommand.LastStatements last -> statements.report(last.executed());
+            case InternalCommand.SettleProgressed progressed -> onSettleProgressed();
             case InternalCommand.DeadlinePassed passed -> onDeadline(passed.state());
             case StepEnded ended -> onStepEnded(ended.step(), ended.result());
             case Timer timer -> onTimer(timer);
@@ -191,6 +198,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FORWARD_LOG -> monitor.forwardLog();
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
+            case REPORT_MAINTENANCE -> maintenance.report();
+            case MAINTENANCE_LIMIT -> maintenance.interrupt();
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> shutdown.remove();
         }
@@ -220,7 +229,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
             case PROBE, RELEASE_SESSIONS -> {}
-            case SETTLE -> shutdown.stopServerCleanly();
+            case MAINTAIN -> maintenance.onEndedWhileIdle();
+            case SETTLE -> onSettled();
+            case MAINTAIN_AT_STOP -> shutdown.stopServerCleanly();
             case LAST_WAL -> shutdown.onLastWalCommitted();
             case SWEEP -> shutdown.onSwept();
             case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, REMOVE ->
@@ -236,6 +247,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
             case PREPARE_HANDOVER -> shutdown.onPrepareHandOverFailed(reason);
+            case MAINTAIN, MAINTAIN_AT_STOP -> onMaintenanceFailed(step, reason);
             case SETTLE -> shutdown.onSettleFailed(reason);
             case LAST_WAL -> shutdown.onLastWalFailed(reason);
             case SWEEP -> shutdown.onSweepFailed(reason);
@@ -395,6 +407,17 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         }
     }
 
+    /** The tables that remain are processed before the next sleep, or by autovacuum. */
+    private void onMaintenanceFailed(Step step, String reason) {
+        getContext().getLog().info("maintenance has ended early: reason={}", reason);
+        onStepDone(step, Duration.ZERO);
+    }
+
+    private void onPrepareHandOver() {
+        maintenance.interrupt();
+        shutdown.prepareHandOver();
+    }
+
     // Ending
 
     private void onStop() {
@@ -407,6 +430,22 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             shutdown.settle();
         } else {
             server.stopFast();
+        }
+    }
+
+    /** A database may have any number of sequences, so the deadline applies to each part of the work. */
+    private void onSettleProgressed() {
+        if (shutdown.isRequested() && steps.isRunning(Step.SETTLE)) {
+            setDeadline(INTERRUPT_DEADLINE);
+            shutdown.onSettleProgressed();
+        }
+    }
+
+    private void onSettled() {
+        if (shutdown.isRequested() && maintenance.startAtStop()) {
+            setDeadline(INTERRUPT_DEADLINE);
+        } else {
+            shutdown.stopServerCleanly();
         }
     }
 

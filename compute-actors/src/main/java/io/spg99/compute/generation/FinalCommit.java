@@ -27,23 +27,28 @@ final class FinalCommit implements AutoCloseable {
             "SET synchronous_commit = on; SELECT pg_logical_emit_message(true, 'spg99', 'the end')";
 
     private final Connection connection;
+    private final SequenceValues sequences;
     private final Optional<Duration> oldestTransaction;
 
-    private FinalCommit(Connection connection, Optional<Duration> oldestTransaction) {
+    private FinalCommit(Connection connection, SequenceValues sequences, Optional<Duration> oldestTransaction) {
         this.connection = connection;
+        this.sequences = sequences;
         this.oldestTransaction = oldestTransaction;
     }
 
     /** @param socket the server's Unix socket */
-    static FinalCommit open(GenerationSpec spec, Path socket) throws SQLException {
+    static FinalCommit open(GenerationSpec spec, Path socket, Path pgdata) throws SQLException {
         Connection connection = ManagedConfiguration.connectToSettle(spec, socket);
         try (Statement statement = connection.createStatement()) {
-            ManagedConfiguration.sequences(connection);
+            SequenceValues sequences = new SequenceValues(connection, pgdata);
+            sequences.prepare();
             try (ResultSet row = statement.executeQuery(OLDEST_TRANSACTION)) {
                 row.next();
                 long millis = row.getLong(1);
                 return new FinalCommit(
-                        connection, row.wasNull() ? Optional.empty() : Optional.of(Duration.ofMillis(millis)));
+                        connection,
+                        sequences,
+                        row.wasNull() ? Optional.empty() : Optional.of(Duration.ofMillis(millis)));
             }
         } catch (SQLException | RuntimeException e) {
             connection.close();
@@ -63,7 +68,7 @@ final class FinalCommit implements AutoCloseable {
      */
     void commit() throws SQLException {
         try {
-            ManagedConfiguration.settleSequences(connection, ManagedConfiguration.sequences(connection));
+            sequences.write(() -> {});
         } catch (SQLException e) {
             LOG.info("sequences were not settled, some go on a few values later: reason={}", e.toString());
         }

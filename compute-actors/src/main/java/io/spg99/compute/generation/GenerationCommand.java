@@ -71,6 +71,24 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
+    /**
+     * Vacuum and analyze the tables that are overdue, because the database is about to sleep. Answers, if the generation
+     * serves: {@link GenerationEvent.Busy} every few seconds, then {@link GenerationEvent.Maintained}.
+     */
+    enum Maintain implements GenerationCommand {
+        INSTANCE
+    }
+
+    /** Let the Stop that follows spend a few seconds on the tables that are overdue. No answer. */
+    enum MaintainAtStop implements GenerationCommand {
+        INSTANCE
+    }
+
+    /** A client needs the database: end the work of Maintain or MaintainAtStop at once. No answer. */
+    enum EndMaintenance implements GenerationCommand {
+        INSTANCE
+    }
+
     /** Stop in order: fast shutdown, all WAL to the Safekeepers, directory removed. Answer: {@link GenerationEvent.Ended}. */
     enum Stop implements GenerationCommand {
         INSTANCE

@@ -61,6 +61,12 @@ public sealed interface GenerationEvent extends ComputeMessage {
      */
     record HandedOver(int generation) implements GenerationEvent {}
 
+    /** The generation is still doing maintenance, or is making progress with a stop. Its owner should keep waiting. */
+    record Busy(int generation) implements GenerationEvent {}
+
+    /** The work of {@link GenerationCommand.Maintain} has ended, whether or not it is complete. */
+    record Maintained(int generation) implements GenerationEvent {}
+
     /**
      * What the server uses. Said every second by one that serves and is used, seldom by one that is not.
      *

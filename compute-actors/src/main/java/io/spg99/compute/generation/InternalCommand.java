@@ -15,6 +15,8 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         FORWARD_LOG,
         POLL_STATEMENTS,
         DEFERRED_TASKS,
+        REPORT_MAINTENANCE,
+        MAINTENANCE_LIMIT,
         STOP_AFTER_HANDOVER,
         REMOVE
     }
@@ -31,6 +33,11 @@ sealed interface InternalCommand extends GenerationCommand.Private {
 
     /** The result of the last poll of statements, sent by a step that is still running. */
     record LastStatements(List<StatementFigures> executed) implements InternalCommand {}
+
+    /** The step SETTLE has finished a part of its work. */
+    enum SettleProgressed implements InternalCommand {
+        INSTANCE
+    }
 
     /** The server accepts connections as a primary. */
     record ServerReady(long pid) implements InternalCommand {}

@@ -63,35 +63,6 @@ final class ManagedConfiguration {
     /** For all of it: a stop waits for this. */
     private static final int SETTLE_LIMIT_MILLIS = 2000;
 
-    private static final int SEQUENCES_AT_ONCE = 100;
-
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
-
-    /**
-     * Two statements for each sequence. The first changes nothing, but locks it: a value that another session took between the
-     * reading of the last one and its writing would be given out again. Names are qualified, as the search path has none of the
-     * tenant's schemas.
-     */
-    private static final String SEQUENCES = """
-            SELECT format('ALTER SEQUENCE %s OWNER TO %I', oid::regclass, pg_get_userbyid(relowner)),
-                format('SELECT setval(%L::regclass, last_value, is_called) FROM %s WHERE log_cnt > 0', oid::regclass,
-                    oid::regclass)
-            FROM pg_class WHERE relkind = 'S' AND relpersistence = 'p' ORDER BY oid""";
-
-    /**
-     * Who is still at work is ended by the shutdown anyway. Until then its transaction may keep sequences locked, and the values of
-     * all of them would be lost. This program's own sessions have one name.
-     */
-    private static final String END_CLIENTS = """
-            SELECT pg_terminate_backend(pid, %d) FROM pg_stat_activity
-            WHERE backend_type = 'client backend' AND application_name <> current_setting('application_name')""";
-
-    /** For each that has not ended when all have been told to: until then it may still drop a sequence. */
-    private static final int CLIENT_END_MILLIS = 500;
-
-    /** Until their transactions are rolled back. */
-    private static final String WAIT_FOR_THEM = "SET lock_timeout = 1000";
-
     private static final String RUNNING =
             "SELECT virtualxid FROM pg_locks WHERE locktype = 'virtualxid' AND granted AND pid <> pg_backend_pid()";
 
@@ -125,25 +96,6 @@ final class ManagedConfiguration {
         return true;
     }
 
-    /**
-     * Writes the last value of every sequence to the WAL. PostgreSQL writes one that is up to 32 values ahead, and goes on from
-     * that wherever it has replayed WAL instead of reading what a clean shutdown left on disk. Ends all other sessions. Blocks.
-     */
-    static void settleSequences(GenerationSpec spec, Path socket) throws SQLException {
-        try (Connection connection = connectToSettle(spec, socket)) {
-            endClients(connection);
-            settleSequences(connection, sequences(connection));
-        }
-    }
-
-    private static void endClients(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(END_CLIENTS.formatted(0));
-            statement.execute(END_CLIENTS.formatted(CLIENT_END_MILLIS));
-            statement.execute(WAIT_FOR_THEM);
-        }
-    }
-
     /** Every transaction holds a lock on its own virtual id, from before its first write to its end. Blocks. */
     static Set<String> runningTransactions(Path socket) throws IOException {
         Set<String> running = new HashSet<>();
@@ -166,42 +118,6 @@ final class ManagedConfiguration {
         Connection connection = AgentSession.open(socket, spec.databaseName(), "-c lock_timeout=100");
         connection.setNetworkTimeout(Runnable::run, SETTLE_LIMIT_MILLIS);
         return connection;
-    }
-
-    /** Statements that lock a sequence, and those that write its last value. */
-    record Sequences(List<String> locks, List<String> writes) {}
-
-    static Sequences sequences(Connection connection) throws SQLException {
-        List<String> locks = new ArrayList<>();
-        List<String> writes = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(SEQUENCES)) {
-            while (rows.next()) {
-                locks.add(rows.getString(1));
-                writes.add(rows.getString(2));
-            }
-        }
-        return new Sequences(locks, writes);
-    }
-
-    static void settleSequences(Connection connection, Sequences sequences) throws SQLException {
-        List<String> locks = sequences.locks();
-        try (Statement statement = connection.createStatement()) {
-            for (int from = 0; from < locks.size(); from += SEQUENCES_AT_ONCE) {
-                int to = Math.min(locks.size(), from + SEQUENCES_AT_ONCE);
-                String writes = String.join(" UNION ALL ", sequences.writes().subList(from, to));
-                try {
-                    // Several statements at once are one transaction.
-                    statement.execute(String.join(";", locks.subList(from, to)) + ";" + writes);
-                } catch (SQLException e) {
-                    if (!LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
-                        throw e;
-                    }
-                    // A prepared transaction has it, and takes no more values. All others have ended.
-                    statement.execute(writes);
-                }
-            }
-        }
     }
 
     private static List<String> changes(Connection connection, GenerationSpec spec) throws SQLException {

@@ -4,6 +4,7 @@ import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -13,7 +14,7 @@ import java.util.concurrent.Callable;
  *
  * <pre>
  * cause                the server gets                        files are removed   Ended is sent
- * Requested, Stop      SETTLE, then a fast shutdown           at once             after the removal
+ * Requested, Stop      SETTLE, maintenance, fast shutdown     at once             after the removal
  * Requested, HandOver  LAST_WAL, then an immediate shutdown   after a delay       after the removal
  * Failed               an immediate shutdown                  at once             after the removal
  * Crashed              SWEEP of its remaining processes       after a delay       after SWEEP
@@ -31,6 +32,9 @@ final class Shutdown {
 
     /** After a handoff or a crash, the next generation needs the machine more than the removal does. */
     private static final Duration REMOVE_DELAY = Duration.ofSeconds(3);
+
+    /** A stop that takes longer than this reports its progress, so that the owner does not kill the server. */
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
 
     /** Why a generation ends. The only change of cause is from Requested to Failed. */
     sealed interface Cause {
@@ -75,6 +79,9 @@ final class Shutdown {
 
     private boolean endedSent;
 
+    /** When SETTLE began, or when its progress was last reported. */
+    private Instant progressReported = Instant.MIN;
+
     Shutdown(GenerationContext context, GenerationServer server, Standby standby, StatementMonitor statements) {
         this.context = context;
         this.spec = context.spec();
@@ -99,10 +106,20 @@ final class Shutdown {
     void settle() {
         WriterAddress address = server.address();
         Runnable lastPoll = statements.lastPoll();
+        progressReported = context.now();
+        Runnable progress = () -> context.self().tell(InternalCommand.SettleProgressed.INSTANCE);
         context.steps().run(Step.SETTLE, () -> {
             lastPoll.run();
-            node.queries().settle(spec, address);
+            progress.run();
+            node.queries().settle(spec, address, progress);
         });
+    }
+
+    void onSettleProgressed() {
+        if (context.now().isAfter(progressReported.plus(REPORT_INTERVAL))) {
+            progressReported = context.now();
+            context.owner().tell(new GenerationEvent.Busy(spec.generation()));
+        }
     }
 
     /** The stop continues after a failure. Sequences then skip some values, as they do after a crash. */
@@ -181,7 +198,9 @@ final class Shutdown {
     void abandonSteps() {
         Set<Step> abandoned = context.steps().abandon();
         context.log().warn("steps do not end after an interrupt, going on without them: steps={}", abandoned);
-        if (abandoned.contains(Step.SETTLE) || abandoned.contains(Step.LAST_WAL)) {
+        if (abandoned.contains(Step.SETTLE)
+                || abandoned.contains(Step.MAINTAIN_AT_STOP)
+                || abandoned.contains(Step.LAST_WAL)) {
             stopServerCleanly();
         }
     }

@@ -32,6 +32,10 @@ enum Step {
     RELEASE_SESSIONS("LOGINS"),
     /** Prepares the server for a clean stop. */
     SETTLE,
+    /** Vacuums and analyzes while the database is idle. */
+    MAINTAIN,
+    /** Vacuums and analyzes after SETTLE. */
+    MAINTAIN_AT_STOP,
     /** Makes the final commit of a handoff. */
     LAST_WAL,
     /** Ends the processes that a crash has left. */

@@ -75,6 +75,14 @@ final class Steps {
         });
     }
 
+    /** Interrupts one step, if it is running. */
+    void interrupt(Step step) {
+        BlockingStep<StepResult> work = running.get(step);
+        if (work != null) {
+            work.cancel();
+        }
+    }
+
     /** Stops waiting for the running steps, and returns them. Their results may still arrive. */
     Set<Step> abandon() {
         Set<Step> abandoned = EnumSet.noneOf(Step.class);

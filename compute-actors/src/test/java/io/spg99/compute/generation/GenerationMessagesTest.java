@@ -93,6 +93,9 @@ class GenerationMessagesTest {
                 GenerationCommand.LoginsKnown.INSTANCE,
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
                 GenerationCommand.HandOver.INSTANCE,
+                GenerationCommand.Maintain.INSTANCE,
+                GenerationCommand.MaintainAtStop.INSTANCE,
+                GenerationCommand.EndMaintenance.INSTANCE,
                 GenerationCommand.Stop.INSTANCE,
                 GenerationCommand.Kill.INSTANCE);
     }
@@ -108,6 +111,8 @@ class GenerationMessagesTest {
                         4, END, Lsn.ZERO, Optional.of(new WriterAddress("10.0.0.1", 40_001, "/run/spg99"))),
                 new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.HandedOver(4),
+                new GenerationEvent.Busy(4),
+                new GenerationEvent.Maintained(4),
                 new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),

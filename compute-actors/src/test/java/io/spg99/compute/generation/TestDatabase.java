@@ -139,11 +139,16 @@ final class TestDatabase {
         GenerationEvent.Ended stop() throws InterruptedException {
             actor.tell(GenerationCommand.Stop.INSTANCE);
             GenerationEvent.Ended ended = ended();
+            advance();
+            return ended;
+        }
+
+        /** The generation has ended. The next one begins where the Safekeepers' WAL ends. */
+        void advance() throws InterruptedException {
             for (TestSafekeeper safekeeper : safekeepers) {
                 safekeeper.awaitEnd();
             }
-            advance(generation, safekeepers.getFirst().flushed());
-            return ended;
+            TestDatabase.this.advance(generation, safekeepers.getFirst().flushed());
         }
     }
 
@@ -156,6 +161,7 @@ final class TestDatabase {
     static GenerationEvent next(TestProbe<GenerationEvent> owner) {
         GenerationEvent event = owner.receiveMessage(PATIENCE);
         while (event instanceof GenerationEvent.Load
+                || event instanceof GenerationEvent.Busy
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {

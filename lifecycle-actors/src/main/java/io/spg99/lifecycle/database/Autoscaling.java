@@ -78,7 +78,7 @@ final class Autoscaling {
         return lastDecision;
     }
 
-    private void meterLoad(Existing database, GenerationEvent.Load load) {
+    void meterLoad(Existing database, GenerationEvent.Load load) {
         boolean statisticsDue = meter.load(
                 load,
                 actor.services().profiles().apply(database.runningProfile()),

@@ -14,6 +14,7 @@ final class ClientDemand {
     private final DatabaseContext actor;
     private final Computes computes;
     private final PoolsChild pools;
+    private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
 
     /** When a Gateway last asked for the writer or reported busy connections. */
@@ -28,10 +29,16 @@ final class ClientDemand {
     /** A writer was lost, and its clients are entitled to another. */
     private boolean interrupted;
 
-    ClientDemand(DatabaseContext actor, Computes computes, PoolsChild pools, DatabaseMeter meter) {
+    ClientDemand(
+            DatabaseContext actor,
+            Computes computes,
+            PoolsChild pools,
+            SleepMaintenance maintenance,
+            DatabaseMeter meter) {
         this.actor = actor;
         this.computes = computes;
         this.pools = pools;
+        this.maintenance = maintenance;
         this.meter = meter;
     }
 
@@ -67,6 +74,7 @@ final class ClientDemand {
                 wantedSince = acquire.since();
             }
             lastUsed = Optional.of(actor.now());
+            maintenance.interrupt();
         }
         pools.spawnIfAbsent(database);
         pools.tell(new PoolsCommand.FromGateway(acquire));
@@ -81,6 +89,9 @@ final class ClientDemand {
     private void onRenew(Existing database, LeaseCommand.Renew renew) {
         if (renew.connections() > renew.idle()) {
             lastUsed = Optional.of(actor.now());
+            if (database.lifecycle() == Lifecycle.READY) {
+                maintenance.interrupt();
+            }
         }
         pools.spawnIfAbsent(database);
         pools.tell(new PoolsCommand.FromGateway(renew));
@@ -100,6 +111,7 @@ final class ClientDemand {
 
     void deferWake() {
         wakeDeferred = true;
+        maintenance.interrupt();
     }
 
     void clearDeferredWake() {

@@ -21,6 +21,7 @@ final class ComputeEventHandler {
     private final Stopping stopping;
     private final Failover failover;
     private final Removal removal;
+    private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
 
     ComputeEventHandler(
@@ -34,6 +35,7 @@ final class ComputeEventHandler {
             Stopping stopping,
             Failover failover,
             Removal removal,
+            SleepMaintenance maintenance,
             DatabaseMeter meter) {
         this.actor = actor;
         this.computes = computes;
@@ -45,6 +47,7 @@ final class ComputeEventHandler {
         this.stopping = stopping;
         this.failover = failover;
         this.removal = removal;
+        this.maintenance = maintenance;
         this.meter = meter;
     }
 
@@ -85,7 +88,9 @@ final class ComputeEventHandler {
             case GenerationEvent.HandOverPrepared ready ->
                 failover.resolve(database, handoff.onHandOverPrepared(database, ready));
             case GenerationEvent.HandedOver over -> failover.resolve(database, handoff.onWriterEnded(database));
-            case GenerationEvent.Load load -> autoscaling.onLoad(database, load);
+            case GenerationEvent.Load load -> onLoad(database, load);
+            case GenerationEvent.Busy busy -> Step.act(() -> stopping.onWriterBusy(database));
+            case GenerationEvent.Maintained maintained -> stopping.onMaintained(database);
             case GenerationEvent.Figures figures -> Step.act(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins));
             case GenerationEvent.Running running -> Step.act(() -> statements.onRunning(running));
@@ -94,6 +99,13 @@ final class ComputeEventHandler {
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
         };
+    }
+
+    /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
+    private Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+        return maintenance.isRunning(database)
+                ? Step.act(() -> autoscaling.meterLoad(database, load))
+                : autoscaling.onLoad(database, load);
     }
 
     /** The statement that changed a role waits for the answer, so the writer gets one even if the write fails. */
@@ -136,6 +148,8 @@ final class ComputeEventHandler {
             case GenerationEvent.HandOverPrepared ready -> actor.ignoreStale(ready);
             case GenerationEvent.HandedOver over -> actor.ignoreStale(over);
             case GenerationEvent.Load load -> actor.ignoreStale(load);
+            case GenerationEvent.Busy busy -> actor.ignoreStale(busy);
+            case GenerationEvent.Maintained maintained -> actor.ignoreStale(maintained);
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
             case GenerationEvent.Logins logins -> actor.ignoreStale(logins);
             case GenerationEvent.Running running -> actor.ignoreStale(running);

@@ -58,6 +58,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)
  *         and, once Configured, pools WriterReady (before that WriterComing, so that Gateways connect meanwhile)
  *         -> Following -> GenerationReady(g)
+ * sleep   pools Idle -> generation Maintain -> Maintained -> stop
  * stop    StoppingStarted -> pools WriterGone -> generation Stop -> Ended -> quorum Release(g) -> GenerationEnded
  * delete  DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
  * </pre>
@@ -269,7 +270,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         QuorumChild quorum = new QuorumChild(actor, spawner, requests);
         computes = new Computes(actor, spawner);
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
-        demand = new ClientDemand(actor, computes, pools, meter);
+        SleepMaintenance maintenance = new SleepMaintenance(actor, computes);
+        demand = new ClientDemand(actor, computes, pools, maintenance, meter);
         StorageProgress storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog(), computes);
         handoff = new Handoff(actor, computes, pools, quorum);
@@ -287,14 +289,36 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
         passivation = new Passivation(actor, pools, shard);
         stopping = new Stopping(
-                actor, requests, computes, pools, demand, storage, handoff, boot, status, passivation, meter);
+                actor,
+                requests,
+                computes,
+                pools,
+                demand,
+                storage,
+                handoff,
+                boot,
+                status,
+                passivation,
+                maintenance,
+                meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
         waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
         creation = new Creation(actor, requests, quorum, status, stopping);
         removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
         reconfiguration = new Reconfiguration(actor, pools, handoff, autoscaling, status);
         computeEvents = new ComputeEventHandler(
-                actor, computes, quorum, statements, handoff, autoscaling, boot, stopping, failover, removal, meter);
+                actor,
+                computes,
+                quorum,
+                statements,
+                handoff,
+                autoscaling,
+                boot,
+                stopping,
+                failover,
+                removal,
+                maintenance,
+                meter);
         storageEvents = new StorageEventHandler(
                 actor, computes, quorum, storage, handoff, projection, boot, stopping, failover, creation, removal);
     }
@@ -551,6 +575,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOT_DEADLINE ->
                 database.lifecycle() == Lifecycle.BOOTING ? perform(database, boot.onDeadline()) : ignoreStale(timer);
             case FOLLOW -> runNow(() -> boot.onFollowNow(database));
+            case MAINTENANCE_SILENCE -> perform(database, stopping.onMaintained(database));
             case STOP_DEADLINE -> perform(database, stopping.onDeadline(database));
             case KILL_DEADLINE -> runNow(computes::onKillDeadline);
             case LEAVE_DRAINED -> perform(database, stopping.onDrained(database));

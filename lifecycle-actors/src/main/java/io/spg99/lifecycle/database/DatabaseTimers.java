@@ -20,6 +20,8 @@ final class DatabaseTimers {
         BOOT_DEADLINE,
         /** The Safekeepers should now follow the starting writer. */
         FOLLOW,
+        /** The writer has not reported on its maintenance for too long. */
+        MAINTENANCE_SILENCE,
         /** The writer has not stopped cleanly in time. */
         STOP_DEADLINE,
         /** The killed writer has not ended in time. */

@@ -39,6 +39,7 @@ final class Stopping {
     private final Boot boot;
     private final DatabaseStatus status;
     private final Passivation passivation;
+    private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
 
     /** The cause of a stop that waits for the writer to become ready: see {@link #defer}. */
@@ -58,6 +59,7 @@ final class Stopping {
             Boot boot,
             DatabaseStatus status,
             Passivation passivation,
+            SleepMaintenance maintenance,
             DatabaseMeter meter) {
         this.actor = actor;
         this.requests = requests;
@@ -69,6 +71,7 @@ final class Stopping {
         this.boot = boot;
         this.status = status;
         this.passivation = passivation;
+        this.maintenance = maintenance;
         this.meter = meter;
     }
 
@@ -106,10 +109,29 @@ final class Stopping {
         if (database.lifecycle() != Lifecycle.READY
                 || idle.generation() != database.generation()
                 || database.scaleState().pastTheWriter()
-                || usedMeanwhile) {
+                || usedMeanwhile
+                || maintenance.isRunning(database)) {
             return actor.ignoreStale(idle);
         }
-        return stopWriter(database, StopCause.IDLE);
+        return Step.act(() -> maintenance.start(database));
+    }
+
+    /** The writer of an idle database has finished its maintenance, or no longer reports on it. */
+    Step.Go onMaintained(Existing database) {
+        boolean sleeps = maintenance.finish(database)
+                && database.lifecycle() == Lifecycle.READY
+                && !database.scaleState().pastTheWriter()
+                && !leaving;
+        return sleeps ? stopWriter(database, StopCause.IDLE) : Step.NOTHING;
+    }
+
+    /** The writer is making progress with its maintenance or its stop. A node that leaves cannot wait longer. */
+    void onWriterBusy(Existing database) {
+        if (database.lifecycle() == Lifecycle.STOPPING && !leaving) {
+            startStopDeadline(StopCause.REQUESTED);
+        } else if (maintenance.isRunning(database)) {
+            maintenance.keepWaiting();
+        }
     }
 
     // ---- leaving the node ---------------------------------------------------------------------------------------
@@ -117,6 +139,7 @@ final class Stopping {
     /** Returns the step that begins to stop the writer, or nothing if there is none and the actor can stop at once. */
     Optional<Step.Go> onLeave(Existing database) {
         leaving = true;
+        maintenance.interrupt();
         demand.clearDeferredWake();
         return switch (database.lifecycle()) {
             case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> Optional.empty();
@@ -227,6 +250,10 @@ final class Stopping {
                     demand.clearInterrupted();
                     cancelDeferred();
                     pools.tell(writerGone(cause));
+                    maintenance.forget();
+                    if (cause != StopCause.MOVING) {
+                        maintenance.includeInStop();
+                    }
                     computes.tellWriter(GenerationCommand.Stop.INSTANCE);
                     startStopDeadline(cause);
                 },
@@ -269,6 +296,7 @@ final class Stopping {
     /** Runs whenever the database is left without a writer. It then leaves the node, wakes again, or waits. */
     void onStopped() {
         computes.clearReady();
+        maintenance.forget();
         cancelDeferred();
         requests.clearFailures();
         if (leaving) {

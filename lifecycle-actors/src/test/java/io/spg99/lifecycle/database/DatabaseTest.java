@@ -549,6 +549,8 @@ class DatabaseTest {
         world.wake(2);
         world.timePasses(Duration.ofMinutes(5));
         world.say(new PoolsEvent.Idle(2));
+        world.generation.expectMessage(GenerationCommand.Maintain.INSTANCE);
+        world.say(new GenerationEvent.Maintained(2));
         assertEquals(
                 LeaseEvent.Reason.STOPPED,
                 world.expectPools(PoolsCommand.WriterGone.class).reason());

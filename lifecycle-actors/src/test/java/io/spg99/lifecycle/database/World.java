@@ -101,6 +101,9 @@ final class World {
     /** Generations that were to say more often what they use, each time. */
     final List<Integer> attended = new CopyOnWriteArrayList<>();
 
+    /** The commands about the maintenance of a stop, and about the end of any maintenance. */
+    final TestProbe<GenerationCommand> maintenance;
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -122,6 +125,7 @@ final class World {
         this.quorum = kit.createTestProbe();
         this.pageserver = kit.createTestProbe();
         this.generation = kit.createTestProbe();
+        this.maintenance = kit.createTestProbe();
         this.pools = kit.createTestProbe();
         this.shard = kit.createTestProbe();
         this.replies = kit.createTestProbe();
@@ -172,15 +176,18 @@ final class World {
             generations.put(spec.generation(), context.getSelf());
             started.add(spec);
             return Behaviors.receiveMessage(message -> {
-                if (message instanceof GenerationCommand.Recover) {
-                    recovering.add(spec.generation());
-                } else if (message == GenerationCommand.Measure.INSTANCE) {
-                    measured.add(spec.generation());
-                } else if (message == GenerationCommand.Attend.INSTANCE) {
-                    attended.add(spec.generation());
-                } else {
-                    generation.getRef().tell(message);
-                    heard.incrementAndGet();
+                switch (message) {
+                    case GenerationCommand.Recover recover -> recovering.add(spec.generation());
+                    case GenerationCommand.Measure measure -> measured.add(spec.generation());
+                    case GenerationCommand.Attend attend -> attended.add(spec.generation());
+                    case GenerationCommand.MaintainAtStop maintain ->
+                        maintenance.getRef().tell(message);
+                    case GenerationCommand.EndMaintenance end ->
+                        maintenance.getRef().tell(message);
+                    default -> {
+                        generation.getRef().tell(message);
+                        heard.incrementAndGet();
+                    }
                 }
                 return Behaviors.same();
             });

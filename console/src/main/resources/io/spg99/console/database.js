@@ -3,7 +3,7 @@
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { askToDelete, canStop, canWake, PROFILES, scale, stop, wake } from './actions.js';
-import { ApiError, get, getTagged, patch, pathOf, post } from './api.js';
+import { ApiError, get, getTagged, patch, pathOf } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { ago, count, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
@@ -71,9 +71,8 @@ export class DatabasePage {
     this.client = 'psql';
     this.verified = false;
     this.shown = false;
-    this.edited = false;
-    /** The profile that was chosen in the form. @type {string | undefined} */
-    this.wanted = undefined;
+    /** The names of the form's fields that the user has changed. @type {Set<string>} */
+    this.touched = new Set();
     this.isOpen = false;
     /** Something that the next answer may not tell yet. */
     this.happened = false;
@@ -293,10 +292,7 @@ export class DatabasePage {
         ${PROFILES.map((profile) => html`<option ?selected=${profile === value}>${profile}</option>`)}
       </select>`;
     const onInput = (/** @type {Event} */ event) => {
-      this.edited = true;
-      if (event.target instanceof HTMLSelectElement && event.target.name === 'size') {
-        this.wanted = event.target.value;
-      }
+      this.touched.add(/** @type {HTMLInputElement} */ (event.target).name);
       update();
     };
     return html`<section class="card">
@@ -325,26 +321,21 @@ export class DatabasePage {
     </section>`;
   }
 
-  /** Sends what differs, and only if nobody else has changed the settings since they were shown. @param {SubmitEvent} event */
+  /**
+   * Sends only the fields that the user has changed, because a limit that is sent counts as chosen. The request fails
+   * if somebody else has changed the settings since they were shown.
+   * @param {SubmitEvent} event
+   */
   save(event) {
     event.preventDefault();
     const form = /** @type {HTMLFormElement} */ (event.target);
     const data = new FormData(form);
-    const settings = {
-      size: this.wanted,
-      idle_timeout: data.get('idle_timeout'),
-      min_profile: data.get('min_profile'),
-      max_profile: data.get('max_profile'),
-      autoscale: data.has('autoscale'),
-      pool_mode: data.get('pool_mode'),
-    };
+    const settings = Object.fromEntries(
+      [...this.touched].map((name) => [name, name === 'autoscale' ? data.has(name) : data.get(name)]),
+    );
     return attempt(async () => {
       try {
         const { value, tag } = await patch(this.path, settings, this.tag);
-        if (this.wanted && value.target_profile !== this.wanted) {
-          // Its size was that before, and it was scaled since.
-          await post(`${this.path}/scale`, { profile: this.wanted });
-        }
         this.database = value;
         this.tag = tag;
         this.forget();
@@ -363,8 +354,12 @@ export class DatabasePage {
 
   /** What was written in the form. */
   forget() {
-    this.edited = false;
-    this.wanted = undefined;
+    this.touched.clear();
+  }
+
+  /** @returns {boolean} whether the form has changes that are not saved */
+  get edited() {
+    return this.touched.size > 0;
   }
 
   /** @param {Database} database */

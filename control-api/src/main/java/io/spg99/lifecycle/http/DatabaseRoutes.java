@@ -108,10 +108,10 @@ final class DatabaseRoutes {
         if (name.equals(TenantDirectory.CONSOLE)) {
             throw ApiError.badField("name", "the name \"" + name + "\" is that of the admin console: choose another");
         }
-        JsonBody body = request.body();
-        Profile size = body.profile("size").orElse(Profile.L1);
-        Tunables tunables =
-                tunables(body, new Tunables(settings.idleTimeout(), false, size, size, PoolMode.TRANSACTION));
+        Tunables defaults = new Tunables(settings.idleTimeout(), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
+        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, defaults).after(Sizing.Request.of(request.body()));
+        Profile size = sized.size().orElse(Profile.L1);
+        Tunables tunables = tunables(request.body(), sized.tunables());
         return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
             DatabaseSpec spec = new DatabaseSpec(
                     services.secrets().id(),
@@ -144,19 +144,30 @@ final class DatabaseRoutes {
                 : cause;
     }
 
-    /** The settable fields of {@code body} over {@code before}. */
+    /** Returns {@code before} with those fields of {@code body} that {@link Sizing} does not decide. */
     private static Tunables tunables(JsonBody body, Tunables before) {
-        Profile min = body.profile("min_profile").orElse(before.minProfile());
-        Profile max = body.profile("max_profile").orElse(before.maxProfile());
-        if (min.compareTo(max) > 0) {
-            throw ApiError.badField("min_profile", "field \"min_profile\" must not be larger than max_profile");
-        }
         return new Tunables(
                 body.idleTimeout("idle_timeout").orElse(before.idleTimeout()),
-                body.bool("autoscale").orElse(before.autoscale()),
-                min,
-                max,
-                body.poolMode("pool_mode").orElse(before.poolMode()));
+                before.autoscale(),
+                before.minProfile(),
+                before.maxProfile(),
+                body.poolMode("pool_mode").orElse(before.poolMode()),
+                before.minProfileChosen(),
+                before.maxProfileChosen());
+    }
+
+    private static Sizing sizing(DatabaseView view) {
+        return new Sizing(
+                view.size(),
+                view.targetProfile(),
+                new Tunables(
+                        IdleTimeout.parse(view.idleTimeout()).orElse(IdleTimeout.DEFAULT),
+                        view.autoscale(),
+                        view.minProfile(),
+                        view.maxProfile(),
+                        view.poolMode(),
+                        view.minProfileChosen(),
+                        view.maxProfileChosen()));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -209,29 +220,25 @@ final class DatabaseRoutes {
         return find(request).thenCompose(found -> change(request, found));
     }
 
-    /** One after the other: each change is made to what the last one left. */
     private CompletionStage<HttpResponse> change(ApiRequest request, Found found) {
-        return changes.submit(
-                found.id(),
-                () -> databases.describe(found.id()).thenCompose(reply -> {
-                    if (!(reply instanceof DatabaseReply.Described described)) {
-                        return answer(StatusCodes.OK, reply);
-                    }
-                    DatabaseView view = described.view();
+        return update(found.id(), view -> {
                     SettingsTag.check(request, view);
-                    Tunables before = new Tunables(
-                            IdleTimeout.parse(view.idleTimeout()).orElse(IdleTimeout.DEFAULT),
-                            view.autoscale(),
-                            view.minProfile(),
-                            view.maxProfile(),
-                            view.poolMode());
-                    return databases
-                            .change(
-                                    found.id(),
-                                    tunables(request.body(), before),
-                                    request.body().profile("size"))
-                            .thenCompose(changed -> answer(StatusCodes.OK, changed));
-                }));
+                    Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
+                    return databases.change(found.id(), tunables(request.body(), sized.tunables()), sized.size());
+                })
+                .thenCompose(reply -> answer(StatusCodes.OK, reply));
+    }
+
+    /** Runs the changes of one database one after the other, each on the settings that the last one left. */
+    private CompletionStage<DatabaseReply> update(
+            String databaseId, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
+        return changes.submit(
+                databaseId,
+                () -> databases
+                        .describe(databaseId)
+                        .thenCompose(reply -> reply instanceof DatabaseReply.Described described
+                                ? change.apply(described.view())
+                                : CompletableFuture.completedStage(reply)));
     }
 
     /** Creates it, or gives it the settings that are named: who repeats this changes nothing the second time. */
@@ -289,7 +296,21 @@ final class DatabaseRoutes {
         Profile profile = request.body()
                 .profile("profile")
                 .orElseThrow(() -> ApiError.badField("profile", "field \"profile\" is missing"));
-        return act(request, "scaling a database", databaseId -> databases.scale(databaseId, profile));
+        return act(request, "scaling a database", databaseId -> update(databaseId, view -> scale(view, profile)));
+    }
+
+    /** The limits that follow the size move first, so that the autoscaler does not undo the new size. */
+    private CompletionStage<DatabaseReply> scale(DatabaseView view, Profile profile) {
+        Sizing before = sizing(view);
+        Tunables tunables = before.after(Sizing.Request.of(profile)).tunables();
+        if (tunables.equals(before.tunables())) {
+            return databases.scale(view.id(), profile);
+        }
+        return databases
+                .change(view.id(), tunables, Optional.empty())
+                .thenCompose(reply -> reply instanceof DatabaseReply.Accepted
+                        ? databases.scale(view.id(), profile)
+                        : CompletableFuture.completedStage(reply));
     }
 
     private CompletionStage<HttpResponse> act(

@@ -239,13 +239,28 @@ class HttpApiTest {
         assertEquals("session", patch(path, "{\"autoscale\":true}").text("pool_mode"));
         assertError(400, "BadRequest", patch(path, "{\"pool_mode\":\"statement\"}"));
         assertError(400, "BadRequest", patch(path, "{\"min_profile\":\"L5\"}"));
-        assertEquals("L5", patch(path, "{\"size\":\"L5\"}").text("size"));
+        assertError(400, "BadRequest", patch(path, "{\"size\":\"L5\"}"));
+        assertError(400, "BadRequest", post(path + "/scale", "{\"profile\":\"L5\"}"));
+        assertEquals("L5", patch(path, "{\"size\":\"L5\",\"autoscale\":false}").text("size"));
         assertError(400, "BadRequest", patch(path, "{\"size\":\"L6\"}"));
         assertEquals(202, post(path + "/scale", "{\"profile\":\"L3\"}").status());
         assertError(400, "BadRequest", post(path + "/scale", "{}"));
         Answer deleted = delete(path);
         assertEquals(202, deleted.status());
         assertEquals("deleting", deleted.text("state"));
+    }
+
+    @Test
+    void givenNoChosenLimits_whenAutoscalingIsTurnedOn_thenItMayGrowFromItsSize() {
+        String tenant = tenant();
+        Answer made = post(tenant + "/dbs", "{\"name\":\"new\",\"size\":\"L2\",\"autoscale\":true}");
+        assertEquals("L2 L5", made.text("min_profile") + " " + made.text("max_profile"));
+
+        String path = database(tenant, "scaled");
+        assertEquals("L3", post(path + "/scale", "{\"profile\":\"L3\"}").text("max_profile"));
+        Answer changed = patch(path, "{\"autoscale\":true}");
+        assertEquals("L3 L5", changed.text("min_profile") + " " + changed.text("max_profile"));
+        assertEquals("L3", changed.text("target_profile"));
     }
 
     @Test

@@ -66,7 +66,7 @@ final class Autoscaling {
     }
 
     /** Persists the profile of the next writer. A handoff then replaces a writer that has another one. */
-    Step.Go choose(Profile profile, String reason) {
+    private Step.Go choose(Profile profile, String reason) {
         handoff.clearFailures();
         return Step.go(
                 profile + " chosen: " + reason,

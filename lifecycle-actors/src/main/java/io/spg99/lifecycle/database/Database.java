@@ -292,7 +292,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
         creation = new Creation(actor, requests, quorum, status, stopping);
         removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
-        reconfiguration = new Reconfiguration(actor, pools, handoff, autoscaling, status);
+        reconfiguration = new Reconfiguration(actor, pools, handoff, status);
         computeEvents = new ComputeEventHandler(
                 actor, computes, quorum, statements, handoff, autoscaling, boot, stopping, failover, removal, meter);
         storageEvents = new StorageEventHandler(

@@ -33,6 +33,7 @@ record LiveStatus(
         Tunables tunables = spec.tunables();
         Measures all = measures.or(database.measures());
         boolean awake = database.lifecycle() == Lifecycle.READY;
+        boolean asleep = database.lifecycle() == Lifecycle.STOPPED;
         return new DatabaseView(
                 spec.databaseId(),
                 spec.name(),
@@ -47,7 +48,7 @@ record LiveStatus(
                 awake ? connections : 0,
                 awake ? 1 : 0,
                 awake || wanted || database.lifecycle() == Lifecycle.BOOTING ? 1 : 0,
-                database.runningProfile(),
+                asleep ? database.chosenProfile() : database.runningProfile(),
                 database.chosenProfile(),
                 database.scaling().preparing(),
                 database.scaleState().name(),
@@ -64,6 +65,8 @@ record LiveStatus(
                 database.scaling().choice(),
                 decision,
                 Optional.of(enforced ? "cgroup" : "settings"),
-                tunables.poolMode());
+                tunables.poolMode(),
+                tunables.minProfileChosen(),
+                tunables.maxProfileChosen());
     }
 }

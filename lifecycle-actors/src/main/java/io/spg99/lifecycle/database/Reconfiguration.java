@@ -4,26 +4,27 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
+import io.spg99.lifecycle.model.Profile;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Handles a user's requests to change a database's settings, size or profile. */
 final class Reconfiguration {
 
+    private static final String ASKED_FOR = "asked for";
+
     private final DatabaseContext actor;
     private final PoolsChild pools;
     private final Handoff handoff;
-    private final Autoscaling autoscaling;
     private final DatabaseStatus status;
 
-    Reconfiguration(
-            DatabaseContext actor, PoolsChild pools, Handoff handoff, Autoscaling autoscaling, DatabaseStatus status) {
+    Reconfiguration(DatabaseContext actor, PoolsChild pools, Handoff handoff, DatabaseStatus status) {
         this.actor = actor;
         this.pools = pools;
         this.handoff = handoff;
-        this.autoscaling = autoscaling;
         this.status = status;
     }
 
@@ -33,7 +34,7 @@ final class Reconfiguration {
         }
         List<DatabaseEvent> events = new ArrayList<>();
         events.add(new TunablesChanged(change.tunables(), actor.now()));
-        change.size().filter(size -> size != database.spec().size()).ifPresent(size -> {
+        change.size().filter(size -> !hasOrIsGetting(database, size)).ifPresent(size -> {
             handoff.clearFailures();
             events.add(new SizeChanged(size, actor.now()));
         });
@@ -48,6 +49,19 @@ final class Reconfiguration {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return Step.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
-        return status.acceptAfter(autoscaling.choose(scale.profile(), "asked for"), scale.replyTo());
+        handoff.clearFailures();
+        List<DatabaseEvent> events = List.of(
+                new SizeChanged(scale.profile(), actor.now()),
+                new ProfileChosen(scale.profile(), ASKED_FOR, actor.now()));
+        Step.Go step = new Step.Go(
+                scale.profile() + " chosen: " + ASKED_FOR, events, state -> actor.tellSelf(Proceed.INSTANCE));
+        return status.acceptAfter(step, scale.replyTo());
+    }
+
+    /** The stored size alone does not tell: the autoscaler may have chosen another profile, or a handoff failed. */
+    private static boolean hasOrIsGetting(Existing database, Profile size) {
+        return size == database.spec().size()
+                && size == database.chosenProfile()
+                && database.scaleState() != ScaleState.FAILED;
     }
 }

@@ -18,11 +18,13 @@ import java.util.Optional;
  * @param workerId     node on which the database's actor (and writer) runs
  * @param currentScale 1 if there is a writer, else 0
  * @param targetScale  1 if there is, or shall be, a writer
+ * @param currentProfile the profile of the writer; while the database sleeps, that of the next one
  * @param idleTimeout  as {@link IdleTimeout#format}
  * @param scaleReason why {@code targetProfile} was chosen, if it was
  * @param autoscaleDecision what the autoscaler found when it last looked
  * @param profileEnforcement {@code cgroup}, or {@code settings} if only PostgreSQL's settings hold it to its profile
  * @param poolMode of clients that do not ask for the other one
+ * @param minProfileChosen see {@link Tunables}, also for {@code maxProfileChosen}
  * @param walLsn       end of the WAL that the quorum has, {@code %X/%X}
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
@@ -57,12 +59,16 @@ public record DatabaseView(
         Optional<String> scaleReason,
         Optional<String> autoscaleDecision,
         Optional<String> profileEnforcement,
-        PoolMode poolMode)
+        PoolMode poolMode,
+        Boolean minProfileChosen,
+        Boolean maxProfileChosen)
         implements LifecycleMessage {
 
     public DatabaseView {
         // What the catalog was told before there was any.
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
+        minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
+        maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
     }
 
     /** Of a database of which nothing is known but what it was asked to be. */
@@ -99,7 +105,9 @@ public record DatabaseView(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                tunables.poolMode());
+                tunables.poolMode(),
+                tunables.minProfileChosen(),
+                tunables.maxProfileChosen());
     }
 
     /** {@code scale_state} when no change of profile is under way. */

@@ -7,14 +7,38 @@ import java.util.Objects;
 /**
  * What a user may change in a living database.
  *
- * @param idleTimeout time without activity after which the writer is stopped; zero for never
- * @param poolMode    of clients that do not ask for the other one
+ * @param idleTimeout      time without activity after which the writer is stopped; zero for never
+ * @param poolMode         of clients that do not ask for the other one
+ * @param minProfileChosen a user has set {@code minProfile}; otherwise it is a default that follows the size
+ * @param maxProfileChosen the same for {@code maxProfile}
  */
 public record Tunables(
-        Duration idleTimeout, boolean autoscale, Profile minProfile, Profile maxProfile, PoolMode poolMode) {
+        Duration idleTimeout,
+        boolean autoscale,
+        Profile minProfile,
+        Profile maxProfile,
+        PoolMode poolMode,
+        Boolean minProfileChosen,
+        Boolean maxProfileChosen) {
 
     public Tunables {
         // Events that are older than it have none.
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
+        // Earlier releases did not store who set the limits. Their defaults were always equal.
+        minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
+        maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
+    }
+
+    /** The limits count as chosen if they differ from each other. */
+    public Tunables(
+            Duration idleTimeout, boolean autoscale, Profile minProfile, Profile maxProfile, PoolMode poolMode) {
+        this(
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfile != maxProfile,
+                minProfile != maxProfile);
     }
 }

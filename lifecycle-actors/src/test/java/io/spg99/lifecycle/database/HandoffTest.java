@@ -12,6 +12,7 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseChange;
+import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
@@ -244,7 +245,7 @@ class HandoffTest {
         assertTrue(
                 world.expectWritten(DatabaseEvent.HandoffFailed.class).reason().contains("disk full"));
         await("seen").until(() -> world.catalog.views.getLast().scaleState().equals("FAILED"));
-        scale(Profile.L2);
+        assertEquals("STEADY", resize(Profile.L2).scaleState());
         await("somebody has looked").until(() -> world.recovering.contains(8));
     }
 
@@ -285,6 +286,36 @@ class HandoffTest {
                 Set.copyOf(world.generation.receiveSeveralMessages(2)));
     }
 
+    private DatabaseView resize(Profile size) {
+        world.database.tell(new Database.Change(Samples.TUNABLES, Optional.of(size), world.replies.getRef()));
+        return world.accepted();
+    }
+
+    @Test
+    void givenAHandoff_whenTheFormerSizeIsSet_thenTheHandoffIsAbandoned() {
+        world.database.tell(new Database.Scale(Profile.L2, world.replies.getRef()));
+        assertEquals(Profile.L2, world.accepted().size());
+        prepare(3);
+        assertEquals(Profile.L1, resize(Profile.L1).targetProfile());
+        assertEquals(
+                "another profile was chosen: L1",
+                world.expectWritten(DatabaseEvent.HandoffAbandoned.class).reason());
+    }
+
+    @Test
+    void givenAHandoffPastTheOldWriter_whenTheFormerSizeIsSet_thenAnotherHandoffFollows() {
+        scale(Profile.L2);
+        prepare(3);
+        drained(freeze());
+        resize(Profile.L1);
+        world.say(new GenerationEvent.HandedOver(2));
+        takeOver(3);
+        world.expectWritten(DatabaseEvent.HandoffCompleted.class);
+        world.timePasses(Duration.ofSeconds(31));
+        await("the next candidate").until(() -> world.started.getLast().generation() == 4);
+        assertEquals("L1", world.started.getLast().profile().name());
+    }
+
     @Test
     void givenStopped_whenAProfileIsAskedFor_thenTheNextWriterHasIt() {
         world.database.tell(new Database.Stop(world.replies.getRef()));
@@ -292,6 +323,7 @@ class HandoffTest {
         assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
         world.ended(2, "stopped");
         world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        assertEquals(Profile.L3, resize(Profile.L3).currentProfile());
         scale(Profile.L4);
         world.database.tell(new Database.Start(world.replies.getRef()));
         assertEquals(Profile.L4, world.accepted().currentProfile());
@@ -316,6 +348,8 @@ class HandoffTest {
                         .anyMatch(event -> event instanceof DatabaseEvent.ProfileChosen chosen
                                 && chosen.profile() == Profile.L2
                                 && chosen.reason().contains("0.60 cpu of 0.50 cpu")));
+        // The stored size is still L1, as it is after a scale by an earlier release.
+        assertEquals(Profile.L1, resize(Profile.L1).targetProfile());
     }
 
     @Test

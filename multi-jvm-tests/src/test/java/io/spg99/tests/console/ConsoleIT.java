@@ -114,6 +114,7 @@ class ConsoleIT {
         JsonNode changed = api.database("demo", "shop");
         assertEquals("1h", changed.path("idle_timeout").asText());
         assertEquals("L3", changed.path("max_profile").asText());
+        assertEquals("false", changed.path("min_profile_chosen").asText(), "a field that was not touched is not sent");
         browser.see(".happenings li", "changed the settings");
 
         browser.click("button", "Stop");

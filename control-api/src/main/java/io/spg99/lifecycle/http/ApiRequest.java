@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.model.ObjectName;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
@@ -55,6 +56,15 @@ record ApiRequest(
 
     Optional<String> query(String name) {
         return Optional.ofNullable(query.get(name));
+    }
+
+    /** A query parameter that is a point in time, or how long ago. */
+    Optional<Instant> time(String name) {
+        return query(name)
+                .map(text -> Times.parsePast(text, Instant.now())
+                        .orElseThrow(() -> ApiError.badField(
+                                name,
+                                "query parameter \"" + name + "\" " + Times.RULE + ", or how long ago, like 2h")));
     }
 
     int limit() {

@@ -144,7 +144,7 @@ final class JsonBody {
     }
 
     Optional<Instant> time(String field) {
-        return text(field).map(parsed(field, Times::parse, "must be a time like 2026-11-22T09:00:00Z"));
+        return text(field).map(parsed(field, Times::parse, Times.RULE));
     }
 
     /** Any text, for what is looked up and never shown. */

@@ -48,8 +48,8 @@ final class UsageRoutes {
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        Instant from = time(request, "from").orElseGet(catalog.usage()::month).truncatedTo(ChronoUnit.HOURS);
-        Instant to = time(request, "to").orElseGet(clock::instant);
+        Instant from = request.time("from").orElseGet(catalog.usage()::month).truncatedTo(ChronoUnit.HOURS);
+        Instant to = request.time("to").orElseGet(clock::instant);
         Instant end = to.truncatedTo(ChronoUnit.HOURS).equals(to)
                 ? to
                 : to.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
@@ -64,13 +64,6 @@ final class UsageRoutes {
                         catalog.account(),
                         (usage, account) ->
                                 Responses.json(StatusCodes.OK, json(usage, from, end, limit, plan(request, account))));
-    }
-
-    private static Optional<Instant> time(ApiRequest request, String name) {
-        return request.query(name)
-                .map(text -> Times.parse(text)
-                        .orElseThrow(() -> ApiError.badField(
-                                name, "query parameter \"" + name + "\" must be a time like 2026-11-22T09:00:00Z")));
     }
 
     /** Of the account; not for who sees one tenant of it. */

@@ -1,12 +1,10 @@
 package io.spg99.lifecycle.metrics;
 
+import io.spg99.lifecycle.model.Durations;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * How much of the past is shown, and in steps of what length: as short as can be with {@link #MAX_POINTS} of them.
@@ -40,23 +38,12 @@ public record Resolution(Duration range, Duration step, Duration source) {
             Duration.ofHours(1),
             Duration.ofHours(2));
 
-    private static final Pattern FORM = Pattern.compile("(\\d{1,5})([mhd])");
-
     /** Empty if it is no such time. */
     public static Optional<Resolution> parse(String text) {
-        Matcher form = FORM.matcher(text.strip().toLowerCase(Locale.ROOT));
-        if (!form.matches()) {
-            return Optional.empty();
-        }
-        long number = Long.parseLong(form.group(1));
-        Duration range = switch (form.group(2)) {
-            case "m" -> Duration.ofMinutes(number);
-            case "h" -> Duration.ofHours(number);
-            default -> Duration.ofDays(number);
-        };
-        return range.compareTo(SHORTEST) < 0 || range.compareTo(LONGEST) > 0
-                ? Optional.empty()
-                : Optional.of(of(range));
+        return Durations.parse(text)
+                .filter(range -> range.compareTo(SHORTEST) >= 0 && range.compareTo(LONGEST) <= 0)
+                .filter(range -> range.toSecondsPart() == 0 && range.toNanosPart() == 0)
+                .map(Resolution::of);
     }
 
     static Resolution of(Duration range) {

@@ -47,7 +47,7 @@ class ResolutionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "14m", "31d", "1", "h", "-1h", "1w", "1h30m", "99999d", "999999m", "١h"})
+    @ValueSource(strings = {"", "14m", "31d", "1", "h", "-1h", "5w", "1h30s", "99999d", "999999m", "١h"})
     void whatIsNoRangeIsRefused(String text) {
         assertEquals(Optional.empty(), Resolution.parse(text));
     }

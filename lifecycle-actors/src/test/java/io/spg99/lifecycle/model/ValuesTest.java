@@ -77,8 +77,10 @@ class ValuesTest {
         assertEquals(Optional.of(Duration.ZERO), IdleTimeout.parse("never"));
         assertEquals("never", IdleTimeout.format(Duration.ZERO));
         assertEquals("1h30m", IdleTimeout.format(Duration.ofMinutes(90)));
+        assertEquals(Optional.of(Duration.ofDays(2)), IdleTimeout.parse("2d"));
+        assertEquals(Optional.of(Duration.ofMinutes(90)), IdleTimeout.parse(" 1 Hour 30 min "));
         for (String bad :
-                List.of("", "0", "0s", "-5", "-5m", "5x", "m5", "PT", "PT-5M", "P1D1", "99999h", "1e3", " 5m")) {
+                List.of("", "0", "0s", "-5", "-5m", "5x", "m5", "PT", "PT-5M", "P1D1", "99999h", "1e3", "366d")) {
             assertEquals(Optional.empty(), IdleTimeout.parse(bad), () -> "text=" + bad);
         }
     }

@@ -108,29 +108,45 @@ public final class ApiKeys {
     /** The key that a client has sent. Empty if there is none such, or none any longer. */
     public CompletionStage<Optional<ApiKey>> find(String apiKey) {
         byte[] hash = Secrets.hash(apiKey);
-        return valid("WHERE k.hash = ?", select -> select.setBytes(1, hash));
+        return valid("WHERE k.hash = ?", select -> select.setBytes(1, hash)).thenApply(ApiKeys::first);
     }
 
     /** The same of one that has proved itself before and is known by its id since. */
     public CompletionStage<Optional<ApiKey>> findValid(String id) {
-        return valid("WHERE k.id = ?", select -> select.setString(1, id));
+        return valid("WHERE k.id = ?", select -> select.setString(1, id)).thenApply(ApiKeys::first);
+    }
+
+    /** Returns those of the ids whose keys are still valid. */
+    public CompletionStage<Set<String>> stillValid(Set<String> ids) {
+        return valid(
+                        "WHERE k.id = ANY (?)",
+                        select -> select.setArray(1, select.getConnection().createArrayOf("text", ids.toArray())))
+                .thenApply(keys -> keys.stream().map(ApiKey::id).collect(Collectors.toSet()));
+    }
+
+    private static Optional<ApiKey> first(List<ApiKey> keys) {
+        return keys.stream().findFirst();
     }
 
     private interface Parameters {
         void set(PreparedStatement select) throws SQLException;
     }
 
-    private CompletionStage<Optional<ApiKey>> valid(String condition, Parameters parameters) {
+    /** The keys of a tenant end when its deletion begins. The order of ids keeps two nodes from deadlocking. */
+    private CompletionStage<List<ApiKey>> valid(String condition, Parameters parameters) {
         return sql.transaction(connection -> {
             Instant now = clock.instant();
-            try (PreparedStatement select = connection.prepareStatement(SELECT + condition)) {
+            try (PreparedStatement select =
+                    connection.prepareStatement(SELECT + condition + " AND t.deleting IS NOT TRUE ORDER BY k.id")) {
                 parameters.set(select);
-                Optional<ApiKey> found = keys(select).stream()
+                List<ApiKey> found = keys(select).stream()
                         .filter(key ->
                                 key.expiresAt().filter(end -> !end.isAfter(now)).isEmpty())
-                        .findFirst();
-                if (found.isPresent() && isOld(found.get().lastUsedAt(), now)) {
-                    used(connection, found.get().id(), now);
+                        .toList();
+                for (ApiKey key : found) {
+                    if (isOld(key.lastUsedAt(), now)) {
+                        used(connection, key.id(), now);
+                    }
                 }
                 return found;
             }

@@ -7,12 +7,18 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
 
 /**
- * Browsers that act for the holder of an API key without having it. A session is a sealed note of the key's id: nothing of it is stored
- * here, and it is worth nothing once the key is revoked.
+ * Browsers that act for the holder of an API key without having it. A session is a sealed note of the key's id, which
+ * is worth nothing once the key is revoked. The catalog stores only the sessions whose user has logged out.
  */
 public final class BrowserLogins {
 
@@ -41,17 +47,67 @@ public final class BrowserLogins {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(masterKey.seal(note, PLACE));
     }
 
-    /** Id of the session's key; empty if it is over, or none of ours. */
-    public Optional<String> keyOf(String session) {
+    /** @param id the hash of the sealed note; nobody can log in with it */
+    public record Session(String id, String keyId, Instant expiresAt) {}
+
+    /** Reads a cookie. Returns empty if the session has expired or is none of ours. It may have been ended. */
+    public Optional<Session> read(String cookie) {
         try {
-            String[] note = masterKey
-                    .open(Base64.getUrlDecoder().decode(session), PLACE)
-                    .split(" ", 2);
-            boolean over = Instant.ofEpochSecond(Long.parseLong(note[0])).isBefore(clock.instant());
-            return over ? Optional.empty() : Optional.of(note[1]);
+            byte[] sealed = Base64.getUrlDecoder().decode(cookie);
+            String[] note = masterKey.open(sealed, PLACE).split(" ", 2);
+            // Several texts decode to the same bytes, so the id is made from the bytes.
+            String id = HexFormat.of().formatHex(Secrets.hash(HexFormat.of().formatHex(sealed)));
+            return Optional.of(new Session(id, note[1], Instant.ofEpochSecond(Long.parseLong(note[0]))))
+                    .filter(this::isUnexpired);
         } catch (IllegalArgumentException | IllegalStateException e) {
             return Optional.empty();
         }
+    }
+
+    private boolean isUnexpired(Session session) {
+        return !session.expiresAt().isBefore(clock.instant());
+    }
+
+    /** Ends a session on all nodes. */
+    public CompletionStage<Done> end(Session session) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement clean =
+                            connection.prepareStatement("DELETE FROM catalog.ended_session WHERE expires_at < ?");
+                    PreparedStatement insert = connection.prepareStatement(
+                            "INSERT INTO catalog.ended_session (id, expires_at) VALUES (?, ?) ON CONFLICT DO NOTHING")) {
+                clean.setTimestamp(1, Timestamp.from(clock.instant()));
+                clean.executeUpdate();
+                insert.setString(1, session.id());
+                insert.setTimestamp(2, Timestamp.from(session.expiresAt()));
+                insert.executeUpdate();
+                return Done.getInstance();
+            }
+        });
+    }
+
+    /** Returns those of the sessions that have neither expired nor been ended. Their keys are not checked. */
+    public CompletionStage<Set<Session>> stillOpen(Set<Session> sessions) {
+        if (sessions.isEmpty()) {
+            return CompletableFuture.completedStage(Set.of());
+        }
+        return sql.transaction(connection -> {
+            Set<String> ended = new HashSet<>();
+            try (PreparedStatement select =
+                    connection.prepareStatement("SELECT id FROM catalog.ended_session WHERE id = ANY (?)")) {
+                select.setArray(
+                        1,
+                        connection.createArrayOf(
+                                "text", sessions.stream().map(Session::id).toArray()));
+                try (ResultSet rows = select.executeQuery()) {
+                    while (rows.next()) {
+                        ended.add(rows.getString(1));
+                    }
+                }
+            }
+            return sessions.stream()
+                    .filter(session -> isUnexpired(session) && !ended.contains(session.id()))
+                    .collect(Collectors.toSet());
+        });
     }
 
     /** A word that logs a browser in, once, within some hours. */

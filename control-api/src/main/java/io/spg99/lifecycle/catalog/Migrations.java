@@ -54,6 +54,7 @@ final class Migrations {
                 }
                 if (last == FILES.size()) {
                     statement.execute(script("indexes.sql"));
+                    statement.execute(script("ended-sessions.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

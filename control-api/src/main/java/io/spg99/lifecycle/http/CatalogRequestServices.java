@@ -2,8 +2,10 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.ApiKeys;
+import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -28,16 +30,24 @@ final class CatalogRequestServices implements RequestServices {
         if (route.access() == Route.Access.OPEN) {
             return CompletableFuture.completedStage(Optional.empty());
         }
-        Optional<String> session = request.getHeader("Authorization").isPresent()
+        Optional<Session> session = request.getHeader("Authorization").isPresent()
                 ? Optional.empty()
                 : SessionCookie.read(request)
-                        .flatMap(cookie -> catalog.browsers().keyOf(cookie));
+                        .flatMap(cookie -> catalog.browsers().read(cookie));
         ApiKeys keys = catalog.apiKeys();
         if (session.isPresent() && !request.method().equals(HttpMethods.GET) && !SessionCookie.isFromOwnPage(request)) {
             throw ApiError.otherSite();
         }
-        return (session.isPresent() ? keys.findValid(session.get()) : keys.find(RequestServices.bearer(request)))
+        return (session.isPresent() ? keyOf(session.get()) : keys.find(RequestServices.bearer(request)))
                 .thenApply(found -> Optional.of(KeyRights.check(route, found.orElseThrow(ApiError::unauthorized))));
+    }
+
+    private CompletionStage<Optional<ApiKey>> keyOf(Session session) {
+        return catalog.browsers()
+                .stillOpen(Set.of(session))
+                .thenCompose(open -> open.isEmpty()
+                        ? CompletableFuture.completedStage(Optional.<ApiKey>empty())
+                        : catalog.apiKeys().findValid(session.keyId()));
     }
 
     @Override

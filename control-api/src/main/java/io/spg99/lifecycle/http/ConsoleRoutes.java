@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -105,9 +106,13 @@ final class ConsoleRoutes {
 
     private CompletionStage<HttpResponse> logout(ApiRequest request) {
         requireOwnPage(request);
-        return CompletableFuture.completedStage(HttpResponse.create()
-                .withStatus(StatusCodes.NO_CONTENT)
-                .addHeader(SessionCookie.clear(request.http())));
+        return SessionCookie.read(request.http())
+                .flatMap(catalog.browsers()::read)
+                .map(catalog.browsers()::end)
+                .orElseGet(() -> CompletableFuture.completedStage(Done.getInstance()))
+                .thenApply(done -> HttpResponse.create()
+                        .withStatus(StatusCodes.NO_CONTENT)
+                        .addHeader(SessionCookie.clear(request.http())));
     }
 
     private static void requireOwnPage(ApiRequest request) {

@@ -1,22 +1,16 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.ApiKeys;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.model.Operation;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
@@ -27,28 +21,17 @@ import org.apache.pekko.util.ByteString;
  */
 final class EventRoutes {
 
-    /** Less than proxies and the HTTP server wait for. */
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
-
-    /** A revoked key hears no more after this time. */
-    private static final Duration KEY_CHECK = Duration.ofSeconds(10);
-
-    private static final ByteString COMMENT = ByteString.fromString(":\n\n");
-
-    /**
-     * @param operations whether what keys asked for is heard as well: who follows states alone need not know of it
-     * @param checkedAt when the follower's key was last seen to be valid
-     */
-    private record Position(long last, boolean operations, ApiKey key, Instant checkedAt) {}
+    /** @param operations whether what keys asked for is heard as well: who follows states alone need not know of it */
+    private record Position(long last, boolean operations, ApiKey key) {}
 
     private final EventRows events;
-    private final ApiKeys keys;
     private final EventFeed feed;
+    private final EventStreams streams;
 
-    EventRoutes(ApiServices services) {
+    EventRoutes(ApiServices services, EventStreams streams) {
         this.events = services.catalog().events();
-        this.keys = services.catalog().apiKeys();
         this.feed = new EventFeed(events);
+        this.streams = streams;
     }
 
     List<Route> routes() {
@@ -58,19 +41,13 @@ final class EventRoutes {
     private CompletionStage<HttpResponse> follow(ApiRequest request) {
         boolean operations = request.flag("operations");
         return begin(request)
-                .thenApply(last -> HttpResponse.create()
-                        .addHeader(RawHeader.create("Cache-Control", "no-store"))
-                        .withEntity(HttpEntities.create(
-                                ContentTypes.parse("text/event-stream"),
-                                stream(new Position(last, operations, request.key(), Instant.now())))));
+                .thenApply(last -> streams.serve(
+                        request, Source.unfoldAsync(new Position(last, operations, request.key()), this::next)));
     }
 
     private CompletionStage<Long> begin(ApiRequest request) {
         Optional<Long> last = lastEvent(request);
-        Optional<Instant> since = request.query("since")
-                .map(text -> Times.parse(text)
-                        .orElseThrow(() -> ApiError.badField(
-                                "since", "query parameter \"since\" must be a time like 2026-11-22T09:00:00Z")));
+        Optional<Instant> since = request.time("since");
         return events.last().thenCompose(newest -> {
             feed.reached(newest);
             if (last.isPresent()) {
@@ -93,33 +70,12 @@ final class EventRoutes {
         }
     }
 
-    private Source<ByteString, NotUsed> stream(Position begin) {
-        // Headers go with the first bytes: a client must not wait for the first event to know that it is heard.
-        return Source.single(COMMENT)
-                .concat(Source.unfoldAsync(begin, this::next).filter(bytes -> !bytes.isEmpty()))
-                .keepAlive(KEEP_ALIVE, () -> COMMENT);
-    }
-
-    /** Empty, which ends the stream, if the key is no longer valid. */
     private CompletionStage<Optional<Pair<Position, ByteString>>> next(Position position) {
-        return feed.after(position.last())
-                .thenCompose(rows -> check(position)
-                        .thenApply(checked -> checked.map(at -> {
-                            long last = rows.isEmpty()
-                                    ? position.last()
-                                    : rows.getLast().id();
-                            return Pair.create(
-                                    new Position(last, at.operations(), at.key(), at.checkedAt()), bytes(rows, at));
-                        })));
-    }
-
-    private CompletionStage<Optional<Position>> check(Position position) {
-        Instant now = Instant.now();
-        if (position.checkedAt().plus(KEY_CHECK).isAfter(now)) {
-            return CompletableFuture.completedStage(Optional.of(position));
-        }
-        return keys.findValid(position.key().id())
-                .thenApply(found -> found.map(key -> new Position(position.last(), position.operations(), key, now)));
+        return feed.after(position.last()).thenApply(rows -> {
+            long last = rows.isEmpty() ? position.last() : rows.getLast().id();
+            return Optional.of(
+                    Pair.create(new Position(last, position.operations(), position.key()), bytes(rows, position)));
+        });
     }
 
     private static ByteString bytes(List<EventRows.Row> rows, Position position) {

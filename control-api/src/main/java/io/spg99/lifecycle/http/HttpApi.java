@@ -66,9 +66,10 @@ public final class HttpApi {
 
     /** Those that {@code openapi.json} describes. */
     static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
+        EventStreams streams = new EventStreams(services.catalog());
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services.gatewayCa()).routes(),
-                        new EventRoutes(services).routes(),
+                        new EventRoutes(services, streams).routes(),
                         new ActivityRoutes(services).routes(),
                         new AccountRoutes(services).routes(),
                         new UsageRoutes(services).routes(),
@@ -77,7 +78,7 @@ public final class HttpApi {
                         new TenantRoutes(services).routes(),
                         new AllDatabasesRoutes(services).routes(),
                         new DatabaseRoutes(services, settings).routes(),
-                        new LogRoutes(services).routes(),
+                        new LogRoutes(services, streams).routes(),
                         new NodeRoutes(
                                         services.catalog().nodeTokens(),
                                         services.admission(),

@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.compute.log.LogLine;
-import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.LogRows;
 import java.time.Duration;
@@ -39,26 +38,23 @@ final class LogRoutes {
     /** Between two looks at the catalog for one who follows. */
     private static final Duration POLL = Duration.ofMillis(500);
 
-    /** Less than proxies and the HTTP server wait for. */
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
-
-    /** A revoked key, and who follows a database that is deleted, hears no more after this time. */
+    /** The stream of a database that was deleted ends after this time. */
     private static final Duration CHECK = Duration.ofSeconds(10);
 
-    private static final ByteString COMMENT = ByteString.fromString(":\n\n");
-
-    /** @param checkedAt when the key was last seen to be valid, and the database to be there */
-    private record Position(long last, DatabaseRoutes.Found database, String search, ApiKey key, Instant checkedAt) {
+    /** @param checkedAt when the database was last seen to be there */
+    private record Position(long last, DatabaseRoutes.Found database, String search, Instant checkedAt) {
 
         Position after(List<LogRows.Row> rows) {
-            return new Position(rows.isEmpty() ? last : rows.getLast().id(), database, search, key, checkedAt);
+            return new Position(rows.isEmpty() ? last : rows.getLast().id(), database, search, checkedAt);
         }
     }
 
     private final Catalog catalog;
+    private final EventStreams streams;
 
-    LogRoutes(ApiServices services) {
+    LogRoutes(ApiServices services, EventStreams streams) {
         this.catalog = services.catalog();
+        this.streams = streams;
     }
 
     List<Route> routes() {
@@ -69,19 +65,17 @@ final class LogRoutes {
     private CompletionStage<HttpResponse> logs(ApiRequest request) {
         boolean follow = request.flag("follow");
         boolean file = isFile(request);
-        Optional<Instant> since = request.query("since")
-                .map(text -> Times.parse(text)
-                        .orElseThrow(() -> ApiError.badField(
-                                "since", "query parameter \"since\" must be a time like 2026-11-22T09:00:00Z")));
+        Optional<Instant> since = request.time("since");
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, MAX_LIMIT);
         long before = request.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
         return DatabaseRoutes.find(catalog, request).thenCompose(database -> {
             if (follow) {
-                return begin(request, database, since).thenApply(LogRoutes.this::stream);
+                return begin(request, database, since)
+                        .thenApply(from -> streams.serve(request, Source.unfoldAsync(from, this::next)));
             }
             return file
                     ? begin(request, database, Optional.of(since.orElse(Instant.EPOCH)))
-                            .thenApply(this::file)
+                            .thenCombine(catalog.logs().last(database.id(), Optional.empty()), this::file)
                     : page(request, database, since, before, limit);
         });
     }
@@ -127,16 +121,7 @@ final class LogRoutes {
         return EventRoutes.lastEvent(request)
                 .map(CompletableFuture::completedStage)
                 .orElseGet(() -> catalog.logs().last(database.id(), since))
-                .thenApply(id -> new Position(id, database, search(request), request.key(), Instant.now()));
-    }
-
-    private HttpResponse stream(Position begin) {
-        Source<ByteString, NotUsed> events = Source.single(COMMENT)
-                .concat(Source.unfoldAsync(begin, this::next).filter(bytes -> !bytes.isEmpty()))
-                .keepAlive(KEEP_ALIVE, () -> COMMENT);
-        return HttpResponse.create()
-                .addHeader(RawHeader.create("Cache-Control", "no-store"))
-                .withEntity(HttpEntities.create(ContentTypes.parse("text/event-stream"), events));
+                .thenApply(id -> new Position(id, database, search(request), Instant.now()));
     }
 
     private CompletionStage<Optional<Pair<Position, ByteString>>> next(Position position) {
@@ -166,14 +151,9 @@ final class LogRoutes {
             return CompletableFuture.completedStage(Optional.of(position));
         }
         DatabaseRoutes.Found database = position.database();
-        return catalog.apiKeys()
-                .findValid(position.key().id())
-                .thenCombine(
-                        catalog.databases().find(database.tenant().id(), database.id()),
-                        (key, row) -> row.isEmpty()
-                                ? Optional.empty()
-                                : key.map(valid ->
-                                        new Position(position.last(), database, position.search(), valid, now)));
+        return catalog.databases()
+                .find(database.tenant().id(), database.id())
+                .thenApply(row -> row.map(there -> new Position(position.last(), database, position.search(), now)));
     }
 
     private static ByteString events(List<LogRows.Row> rows, String search) {
@@ -188,14 +168,20 @@ final class LogRoutes {
         return ByteString.fromString(text.toString());
     }
 
-    /** All lines there are by now, a line each but for messages that have several. */
-    private HttpResponse file(Position begin) {
+    /**
+     * Sends the log as a file, a line each but for messages that have several.
+     *
+     * @param newest the last line at the time of the request; a slow reader gets no later ones, as its key may have ended
+     */
+    private HttpResponse file(Position begin, long newest) {
         String name = begin.database().tenant().name() + "-"
                 + begin.database().row().spec().name() + ".log";
         Source<ByteString, NotUsed> lines = Source.unfoldAsync(
                 begin,
                 position -> catalog.logs()
                         .after(position.database().id(), position.last(), AT_ONCE)
+                        .thenApply(rows ->
+                                rows.stream().filter(row -> row.id() <= newest).toList())
                         .thenApply(rows -> rows.isEmpty()
                                 ? Optional.empty()
                                 : Optional.of(Pair.create(position.after(rows), lines(rows, position.search())))));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.spg99.lifecycle.model.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
@@ -13,6 +14,9 @@ import org.apache.pekko.util.ByteString;
 
 /** Answers in JSON. */
 final class Responses {
+
+    /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
     private Responses() {}
 
@@ -52,7 +56,10 @@ final class Responses {
     /** As answers have it. */
     static String write(Object value) {
         try {
-            return Json.MAPPER.writeValueAsString(value);
+            return UNPRINTABLE
+                    .matcher(Json.MAPPER.writeValueAsString(value))
+                    .replaceAll(
+                            found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(
                     "answer not written as JSON: type=" + value.getClass().getSimpleName(), e);

@@ -10,7 +10,6 @@ import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.DatabaseChange;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -235,20 +234,6 @@ class KeysTest {
             assertEquals(
                     List.of("heard", "heard"),
                     heard.limit(2).map(event -> event.path("tenant").asText()).toList());
-        }
-    }
-
-    @Test
-    void givenARevokedKey_whenItFollowsEvents_thenItsStreamEnds() throws Exception {
-        TestApi.Answer made = API.post("/v2/keys", "{\"name\":\"listener\"}");
-        try (Stream<JsonNode> heard = API.with(made.text("secret")).events(null)) {
-            assertEquals(200, API.delete("/v2/keys/" + made.text("id")).status());
-            Instant begin = Instant.now();
-            assertEquals(
-                    0,
-                    heard.filter(event -> event.path("name").asText().equals("never"))
-                            .count());
-            assertTrue(Duration.between(begin, Instant.now()).toSeconds() < 30);
         }
     }
 

@@ -79,6 +79,8 @@ class LogsTest {
         assertEquals(List.of("Two\nlines", "three"), messages(path("read") + "?limit=2"));
         assertEquals(List.of("Two\nlines"), messages(path("read") + "?search=error%2042p01%20two"));
         assertEquals(List.of("three"), messages(path("read") + "?since=2026-12-18T12:00:03Z"));
+        assertEquals(List.of("three"), messages(path("read") + "?since=2026-12-18T14:00:03+02:00"));
+        assertEquals(List.of(), messages(path("read") + "?since=2026-12-19"));
         JsonNode newest = api.get(path("read") + "?limit=1").json().at("/items/0");
         assertEquals(
                 List.of("Two\nlines"),

@@ -25,6 +25,11 @@ final class TestServices {
 
     /** @param key the one API key */
     static ApiServices with(String key, Health health) {
+        return with(key, health, Clock.systemUTC());
+    }
+
+    /** @param clock the catalog's, by which keys and sessions expire */
+    static ApiServices with(String key, Health health, Clock clock) {
         try {
             Catalog catalog = Catalog.open(
                     new CatalogSettings(
@@ -39,7 +44,7 @@ final class TestServices {
                             Duration.ZERO),
                     new MasterKey(RANDOM.generateSeed(MasterKey.BYTES), RANDOM),
                     RANDOM,
-                    Clock.systemUTC());
+                    clock);
             catalog.apiKeys().ensure("bootstrap", key).toCompletableFuture().join();
             return new ApiServices(
                     catalog,

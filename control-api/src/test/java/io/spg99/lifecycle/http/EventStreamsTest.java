@@ -1,0 +1,149 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.log.LogLine;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** Streams are read from one node while another node, which shares only the catalog, ends their keys and sessions. */
+class EventStreamsTest {
+
+    private static final int HANG_SECONDS = 60;
+
+    private static final String ROOT = "spg99_bootstrap";
+    private static final AtomicReference<Instant> NOW = new AtomicReference<>(Instant.now());
+    private static final ApiServices SERVICES =
+            TestServices.with(ROOT, TreeMap::new, ((InstantSource) NOW::get).withZone(ZoneOffset.UTC));
+    private static final TestApi READ = TestApi.serve(SERVICES, ROOT);
+    private static final TestApi OTHER = TestApi.serve(SERVICES, ROOT);
+
+    @AfterAll
+    static void stop() {
+        READ.close();
+        OTHER.close();
+        SERVICES.catalog().close();
+    }
+
+    /** Returns the id of the new tenant's database. */
+    private static String tenant(String name) {
+        OTHER.send("PUT", "/v2/tenants/" + name, "");
+        return OTHER.send("PUT", "/v2/tenants/" + name + "/dbs/app", "{}").text("id");
+    }
+
+    private static Stream<String> open(String path, String header, String value) {
+        HttpResponse<Stream<String>> response = READ.client()
+                .sendAsync(
+                        HttpRequest.newBuilder(READ.uri(path))
+                                .header(header, value)
+                                .build(),
+                        HttpResponse.BodyHandlers.ofLines())
+                .join();
+        assertEquals(200, response.statusCode(), path);
+        return response.body();
+    }
+
+    private static String logs(String tenant) {
+        return "/v2/tenants/" + tenant + "/dbs/app/logs?follow=true";
+    }
+
+    private static List<Stream<String>> openBoth(String tenant, String header, String value) {
+        return List.of(open("/v2/events", header, value), open(logs(tenant), header, value));
+    }
+
+    private static List<Stream<String>> openBoth(String tenant, TestApi.Answer key) {
+        return openBoth(tenant, "Authorization", "Bearer " + key.text("secret"));
+    }
+
+    private static void assertEnd(List<Stream<String>> streams) throws Exception {
+        for (Stream<String> stream : streams) {
+            CompletableFuture.supplyAsync(stream::toList).get(HANG_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    private static void assertGoesOn(Stream<String> logs, String databaseId) {
+        LogLine line = new LogLine(Instant.now(), "ERROR", "", 7, "afterwards");
+        SERVICES.catalog().databases().logged(databaseId, List.of(line));
+        try (logs) {
+            assertTrue(logs.anyMatch(text -> text.contains("afterwards")));
+        }
+    }
+
+    @Test
+    void givenOpenStreams_whenTheirKeysEnd_thenTheyEndAndOthersGoOn() throws Exception {
+        String database = tenant("stays");
+        tenant("goes");
+        Stream<String> bystander = open(logs("stays"), "Authorization", "Bearer " + ROOT);
+        TestApi.Answer revoked = OTHER.post("/v2/keys", "{\"name\":\"revoked\"}");
+        TestApi.Answer orphan = OTHER.post("/v2/keys", "{\"name\":\"orphan\",\"tenant\":\"goes\"}");
+        List<Stream<String>> streams = new ArrayList<>(openBoth("stays", revoked));
+        streams.addAll(openBoth("goes", orphan));
+        Instant soon = NOW.get().plus(Duration.ofDays(1));
+        streams.addAll(
+                openBoth("stays", OTHER.post("/v2/keys", "{\"name\":\"brief\",\"expires_at\":\"" + soon + "\"}")));
+
+        NOW.set(soon);
+        assertEquals(200, OTHER.delete("/v2/keys/" + revoked.text("id")).status());
+        // Its database stays in the state "deleting" here, and so does the tenant.
+        assertEquals(202, OTHER.delete("/v2/tenants/goes?cascade=true").status());
+
+        assertEnd(streams);
+        assertEquals(401, READ.with(orphan.text("secret")).get("/v2/events").status());
+        assertGoesOn(bystander, database);
+    }
+
+    private static TestApi.Answer browser(TestApi node, String method, String path, String body, String session) {
+        return node.send(HttpRequest.newBuilder(node.uri(path))
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .header("Sec-Fetch-Site", "same-origin")
+                .header("Cookie", cookie(node, session))
+                .build());
+    }
+
+    private static String cookie(TestApi node, String session) {
+        return "spg99_session_" + node.port().number() + "=" + session;
+    }
+
+    private static String login() {
+        String cookie = browser(OTHER, "POST", "/console/session", "{\"key\":\"" + ROOT + "\"}", "none")
+                .header("Set-Cookie");
+        return cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'));
+    }
+
+    @Test
+    void givenTwoSessionsOfAKey_whenOneLogsOut_thenOnlyItsStreamsAndItsCookieEnd() throws Exception {
+        String database = tenant("browsed");
+        String session = login();
+        Stream<String> bystander = open(logs("browsed"), "Cookie", cookie(READ, login()));
+        List<Stream<String>> streams = openBoth("browsed", "Cookie", cookie(READ, session));
+
+        assertEquals(
+                204, browser(OTHER, "DELETE", "/console/session", "", session).status());
+
+        assertEnd(streams);
+        assertEquals(401, browser(READ, "GET", "/v2/keys/current", "", session).status());
+        assertGoesOn(bystander, database);
+    }
+
+    @Test
+    void givenCharactersThatCommandATerminal_whenAnAnswerRepeatsThem_thenTheyAreEscaped() {
+        TestApi.Answer refused = READ.post("/v2/keys", "{\"a\\u009b\\u202e\\u001b\": 1}");
+        assertEquals("a\u009b\u202e\u001b", refused.json().at("/details/field").asText());
+        assertFalse(refused.body().chars().anyMatch(c -> c < ' ' || c > '~'), refused.body());
+    }
+}

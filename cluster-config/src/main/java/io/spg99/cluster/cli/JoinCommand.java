@@ -1,11 +1,9 @@
 package io.spg99.cluster.cli;
 
-import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.machine.Joining;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -25,9 +23,6 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false)
 final class JoinCommand implements Callable<Integer> {
-
-    /** No token is near it. */
-    private static final int MAX_TOKEN_BYTES = 16 * 1024;
 
     @Option(
             names = "--config",
@@ -50,21 +45,20 @@ final class JoinCommand implements Callable<Integer> {
 
     private String token() throws IOException {
         if (tokenFile != null) {
-            if (!Files.isReadable(tokenFile) || Files.isDirectory(tokenFile)) {
-                throw new UserError(
-                        "--token-file %s: there is no such file, or it cannot be read".formatted(tokenFile));
-            }
-            return Files.size(tokenFile) > MAX_TOKEN_BYTES
-                    ? ""
-                    : Files.readString(tokenFile).strip();
+            return word(TextFile.read("--token-file", tokenFile));
         }
         // There is none if input or output is no terminal: the launcher sees to that.
         Optional<Console> terminal = Optional.ofNullable(System.console());
         if (terminal.isPresent()) {
             char[] typed = terminal.get().readPassword("Token: ");
-            return typed == null ? "" : new String(typed).strip();
+            return typed == null ? "" : word(new String(typed));
         }
-        return new String(System.in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8).strip();
+        return word(TextFile.read("standard input", System.in));
+    }
+
+    /** A token that was copied from JSON still has its quotes. */
+    private static String word(String text) {
+        return text.strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
     }
 
     private void say(String line) {

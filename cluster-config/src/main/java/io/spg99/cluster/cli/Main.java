@@ -1,6 +1,7 @@
 package io.spg99.cluster.cli;
 
 import io.spg99.cluster.input.UserError;
+import io.spg99.compute.log.ShownText;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -34,7 +35,7 @@ public final class Main {
         }
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> {
             if (failure instanceof UserError) {
-                command.getErr().println("spg99: " + failure.getMessage());
+                command.getErr().println("spg99: " + printable(failure.getMessage()));
             } else {
                 report(failure.getMessage(), failure);
             }
@@ -55,8 +56,13 @@ public final class Main {
     }
 
     private static void report(@Nullable String what, Throwable failure) {
-        System.err.println("spg99: failed: " + what + logHint());
+        System.err.println("spg99: failed: " + printable(what) + logHint());
         LoggerFactory.getLogger(Main.class).error("command failed", failure);
+    }
+
+    /** Messages repeat parts of files and of other machines' answers, which must not command the terminal. */
+    private static String printable(@Nullable String message) {
+        return ShownText.harmless(String.valueOf(message));
     }
 
     private static String logHint() {

@@ -243,7 +243,6 @@ public final class ClusterNode {
         if (file.roles().contains(Role.CONTROL)) {
             ports.put("spg99.control.port", file.controlPort());
         }
-        Ports.requireDifferent(ports);
         ports.forEach((setting, port) -> Ports.requireFree(file.bind(), port, setting + " ="));
     }
 

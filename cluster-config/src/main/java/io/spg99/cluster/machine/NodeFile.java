@@ -2,23 +2,29 @@ package io.spg99.cluster.machine;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.cluster.system.JournalAddress;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the file of a node says of the node itself.
@@ -48,6 +54,12 @@ record NodeFile(
 
     private static final Pattern SEED = Pattern.compile("[^:@/\\s]+:[0-9]{1,5}");
 
+    /** A name, an IPv4 address, or an IPv6 address with or without brackets. */
+    private static final Pattern HOST =
+            Pattern.compile("[\\p{L}\\p{N}_.-]+|\\[?(?:[0-9A-Fa-f]*:){2}[0-9A-Fa-f:.]*(?:%[\\w.-]+)?]?");
+
+    private static final int MAX_PORT = 65535;
+
     private static final String ROLES = "spg99.node.roles";
 
     private static final String SEEDS = "spg99.cluster.seeds";
@@ -60,6 +72,11 @@ record NodeFile(
         Config all = SettingsFile.withDefaults(own);
         BiFunction<String, String, UserError> wrong = (path, why) -> SettingsFile.wrong(file, own, path, why);
         Set<Role> roles = roles(all, wrong);
+        checkAddresses(all, wrong);
+        checkPorts(all, roles, wrong);
+        if (roles.contains(Role.CONTROL) || roles.contains(Role.COMPUTE)) {
+            JournalAddress.named(all);
+        }
         String machine = machine();
         String advertise = orElse(all.getString("spg99.address.advertise"), machine);
         return new NodeFile(
@@ -94,6 +111,31 @@ record NodeFile(
 
     List<String> roleWords() {
         return roles.stream().map(Role::word).sorted().toList();
+    }
+
+    private static void checkAddresses(Config all, BiFunction<String, String, UserError> wrong) {
+        for (String path : List.of("spg99.address.advertise", "spg99.address.bind")) {
+            String host = all.getString(path).strip();
+            if (!host.isEmpty() && !HOST.matcher(host).matches()) {
+                throw wrong.apply(path, "must be a host name or an IP address, without a port: " + host);
+            }
+        }
+    }
+
+    private static void checkPorts(Config all, Set<Role> roles, BiFunction<String, String, UserError> wrong) {
+        List<String> paths = new ArrayList<>(List.of("spg99.cluster.port", "spg99.status.port"));
+        Stream.of(Role.SAFEKEEPER, Role.GATEWAY, Role.CONTROL)
+                .filter(roles::contains)
+                .forEach(role -> paths.add("spg99." + role.word() + ".port"));
+        Map<String, Integer> ports = new LinkedHashMap<>();
+        for (String path : paths) {
+            double port = all.getDouble(path);
+            if (port < 0 || port > MAX_PORT || port != Math.rint(port)) {
+                throw wrong.apply(path, "must be a port, from 0 to " + MAX_PORT);
+            }
+            ports.put(path, (int) port);
+        }
+        Ports.requireDifferent(ports);
     }
 
     private static Set<Role> roles(Config all, BiFunction<String, String, UserError> wrong) {

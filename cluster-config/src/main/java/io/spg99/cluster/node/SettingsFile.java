@@ -2,11 +2,11 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueType;
 import io.spg99.cluster.input.UserError;
-import java.nio.file.Files;
+import io.spg99.lifecycle.model.IdleTimeout;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -42,8 +42,12 @@ public final class SettingsFile {
             "spg99.safekeeper.id",
             "spg99.safekeeper.port");
 
+    private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
+
+    private static final String ACTIONS = "spg99.lifecycle.lifecycle-actions";
+
     /** What only options can say where there are any. */
-    private static final Set<String> OPTIONS = Set.of("spg99.gateway.port", "spg99.lifecycle.default-idle-timeout");
+    private static final Set<String> OPTIONS = Set.of("spg99.gateway.port", IDLE_TIMEOUT);
 
     /** How a value may be meant; the first that the default can be read as is what the setting wants. */
     private static final List<Kind> KINDS = List.of(
@@ -93,32 +97,47 @@ public final class SettingsFile {
 
     /** @param decided why a setting cannot be in it */
     private static Config read(Path file, Function<String, Optional<String>> decided) {
-        if (!Files.isReadable(file) || Files.isDirectory(file)) {
-            throw new UserError(
-                    "--config %s: there is no such file, or it cannot be read".formatted(file.toAbsolutePath()));
-        }
-        try {
-            Config settings = ConfigFactory.parseFile(file.toFile()).resolve();
-            Config defaults = Membership.common();
-            settings.entrySet().stream()
-                    .filter(entry -> entry.getKey().startsWith("spg99."))
-                    .sorted(Comparator.comparingInt(
-                            entry -> entry.getValue().origin().lineNumber()))
-                    .forEach(entry -> {
-                        decided.apply(entry.getKey()).ifPresent(why -> {
-                            throw wrong(file, entry.getValue().origin(), entry.getKey(), "cannot be set here: " + why);
-                        });
-                        check(file, entry.getKey(), entry.getValue(), settings, defaults);
-                    });
-            return settings;
-        } catch (ConfigException e) {
-            throw new UserError("--config " + e.getMessage());
-        }
+        SettingsSyntax syntax = new SettingsSyntax(file);
+        Config settings = syntax.parse();
+        Config defaults = Membership.common();
+        settings.entrySet().stream()
+                .sorted(Comparator.comparingInt(
+                        entry -> entry.getValue().origin().lineNumber()))
+                .forEach(entry -> {
+                    String path = entry.getKey();
+                    ConfigOrigin origin = entry.getValue().origin();
+                    if (path.startsWith("spg99.")) {
+                        decided.apply(path)
+                                .map(why -> "cannot be set here: " + why)
+                                .or(() -> syntax.mistake(entry.getValue()))
+                                .ifPresent(why -> {
+                                    throw wrong(file, origin, path, why);
+                                });
+                        check(file, path, entry.getValue(), settings, defaults);
+                    } else if (defaults.hasPath("spg99." + path) && !settings.hasPath("spg99." + path)) {
+                        throw wrong(file, origin, path, "is no setting; did you mean spg99." + path + "?");
+                    }
+                });
+        return settings;
     }
 
     private static void check(Path file, String path, ConfigValue value, Config settings, Config defaults) {
         if (!defaults.hasPath(path)) {
             throw wrong(file, value.origin(), path, "is no setting; did you mean " + nearest(path, defaults) + "?");
+        }
+        if (path.equals(ACTIONS) && !Set.of("enabled", "disabled").contains(String.valueOf(value.unwrapped()))) {
+            throw wrong(file, value.origin(), path, "must be enabled or disabled");
+        }
+        if (path.equals(IDLE_TIMEOUT)) {
+            // It may be "never", which is no time.
+            if (IdleTimeout.parse(String.valueOf(value.unwrapped())).isEmpty()) {
+                throw wrong(file, value.origin(), path, "is wrong: " + IdleTimeout.RULE);
+            }
+            return;
+        }
+        if (defaults.getValue(path).valueType() == ConfigValueType.STRING
+                && value.valueType() == ConfigValueType.LIST) {
+            throw wrong(file, value.origin(), path, "must be one value, not a list");
         }
         KINDS.stream()
                 .filter(kind -> kind.fits(defaults, path))

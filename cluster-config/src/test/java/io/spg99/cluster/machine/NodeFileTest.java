@@ -8,11 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Role;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeFileTest {
 
@@ -38,6 +42,53 @@ class NodeFileTest {
                 "spg99.node.roles = [control]\nspg99.object-storage.kind = s4", "line 2", "must be local or s3", "s4");
         assertRefused("spg99.node.roles = [control]\nspg99.object-storage.kind = s3", "s3.bucket must be set");
         assertRefused("", "spg99.node.roles is not set");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+                    spg99.address.advertise = 'wal.example'         | use "double quotes"
+                    spg99.node.name = \u201Cwal\u201D               | use "double quotes"
+                    spg99.cluster.seeds = ['wal.example:17355']     | use "double quotes"
+                    spg99.node.data = /srv/spg99;                   | ends with a semicolon
+                    spg99.node.name = [wal]                         | not a list
+                    spg99.address.advertise = "wal.example:17355"   | without a port
+                    spg99.address.bind = "https://wal.example"      | a host name or an IP address
+                    spg99.control.port = 84430                      | must be a port
+                    spg99.lifecycle.lifecycle-actions = off         | enabled or disabled
+                    spg99.lifecycle.default-idle-timeout = 500ms    | from 1 second
+                    address.advertise = wal.example                 | did you mean spg99.address.advertise?
+                    """)
+    void givenALineThatWouldBeMisread_whenRead_thenItIsNamed(String line, String hint) throws IOException {
+        assertRefused("spg99.node.roles = [control]\r\n" + line + "\r\n", "line 2", hint);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'swordfish'", "x:swordfish", "x@swordfish", "\"swordfish", "swordfish;", "x}swordfish"})
+    void givenAPasswordThatCannotBeRead_whenRefused_thenItIsNotRepeated(String password) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("node.conf"),
+                "spg99.node.roles = [control]\nspg99.catalog.password = " + password + "\n");
+        String message = String.valueOf(
+                assertThrows(UserError.class, () -> NodeFile.read(file)).getMessage());
+        assertTrue(message.contains("line ") && !message.contains("swordfish"), message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void givenAFileFromWindows_whenRead_thenItsValuesAreRight(String charset) throws IOException {
+        String text = "\uFEFFspg99.node.roles = [control]\r\nspg99.node.name = \"'Zo\u00EB'\"\r\n"
+                + "spg99.lifecycle.default-idle-timeout = never\r\n";
+        NodeFile file =
+                NodeFile.read(Files.writeString(directory.resolve("node.conf"), text, Charset.forName(charset)));
+        assertEquals("'Zo\u00EB'", file.name());
+        assertEquals("never", file.idleTimeout());
+    }
+
+    @Test
+    void givenAnInclude_whenRead_thenItIsFoundBesideTheFile() throws IOException {
+        Files.writeString(directory.resolve("shared.conf"), "spg99.node.roles = [gateway]");
+        Path file = Files.writeString(directory.resolve("node.conf"), "\uFEFFinclude \"shared.conf\"\r\n");
+        assertEquals(Set.of(Role.GATEWAY), NodeFile.read(file).roles());
     }
 
     @Test

@@ -47,9 +47,12 @@ final class Api {
     private static final int QUEUED_LINES = 1000;
 
     private final Server server;
+    private final Command command;
 
-    Api(Server server) {
+    /** @param command the command in whose terms errors are told */
+    Api(Server server, Command command) {
         this.server = server;
+        this.command = command;
         // A POST whose answer is lost may have been done: the JDK would send it again by itself.
         System.setProperty("sun.net.http.retryPost", "false");
     }
@@ -70,7 +73,7 @@ final class Api {
         return Arrays.stream(parts).map(part -> "/" + encode(part)).collect(Collectors.joining());
     }
 
-    private static String encode(String text) {
+    static String encode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
@@ -110,7 +113,7 @@ final class Api {
     Json call(String method, String path, Json body) {
         Answer answer = send(method, path, body.isNull() ? "" : body.line());
         if (!answer.good()) {
-            throw failure(method, path, answer);
+            throw failure(path, answer);
         }
         return Json.parse(answer.text());
     }
@@ -122,7 +125,7 @@ final class Api {
             return Optional.empty();
         }
         if (!answer.good()) {
-            throw failure("GET", path, answer);
+            throw failure(path, answer);
         }
         return Optional.of(Json.parse(answer.text()));
     }
@@ -214,7 +217,7 @@ final class Api {
             // The server says something every 15 s, so this also finds out that it has gone without a word.
             lastEventId.ifPresent(id -> connection.setRequestProperty("Last-Event-ID", id));
             if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
-                throw failure("GET", path, answer(connection));
+                throw failure(path, answer(connection));
             }
             // Never closed: that would wait for whoever reads, and the process ends soon.
             BufferedReader lines =
@@ -261,29 +264,37 @@ final class Api {
         return false;
     }
 
-    Failure failure(String method, String path, Answer answer) {
-        String message = message(answer);
+    Failure failure(String path, Answer answer) {
+        String message = Refusals.reworded(command, message(answer));
         return switch (answer.status()) {
             case HttpURLConnection.HTTP_UNAUTHORIZED ->
                 Failure.notAllowed(
                         server.key().isEmpty()
                                 ? "%s wants an API key: set SPG99_TOKEN, or use 'spg99 login %s'"
                                         .formatted(server.url(), server.url())
-                                : "%s does not know the API key in %s".formatted(server.url(), keyOrigin()));
-            case HttpURLConnection.HTTP_FORBIDDEN -> Failure.notAllowed(message);
+                                : "%s does not know the API key in %s: it is wrong, revoked or expired"
+                                        .formatted(server.url(), server.keyOrigin()));
+            case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 Failure.failed(
                         knows(path)
-                                ? message
-                                : "%s does not have %s %s: this command needs a newer server"
-                                        .formatted(server.url(), method, path.replaceAll("\\?.*", "")));
-            default ->
-                answer.text().contains("\"OperationDisabled\"") ? Failure.notAllowed(message) : Failure.failed(message);
+                                ? Refusals.notFound(path, message)
+                                : "%s is too old for 'spg99 %s': this command needs a newer server"
+                                        .formatted(server.url(), command.name()));
+            default -> {
+                if (answer.text().contains("\"OperationDisabled\"")) {
+                    yield Failure.notAllowed(message);
+                }
+                yield answer.status() >= HttpURLConnection.HTTP_INTERNAL_ERROR
+                        ? Failure.unavailable(message)
+                        : Failure.failed(message);
+            }
         };
     }
 
-    private String keyOrigin() {
-        return server.origin().equals("SPG99_URL") ? "SPG99_TOKEN" : server.origin();
+    /** The key is valid, but lacks a right. */
+    Failure forbidden(String message) {
+        return Failure.notAllowed(message + "; the key is from " + server.keyOrigin());
     }
 
     /** What the server says, or that it is none of ours. */
@@ -336,7 +347,7 @@ final class Api {
                                 : "");
             default -> e.getMessage() == null ? e.toString() : e.getMessage();
         };
-        return Failure.failed("%s (from %s): %s%s"
+        return Failure.unavailable("%s (from %s): %s%s"
                 .formatted(
                         server.url(),
                         server.origin(),

@@ -1,42 +1,23 @@
 package io.spg99.client;
 
+import io.spg99.client.Change.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** {@code spg99 apply}: says what differs from a file, then makes it so. */
+/** {@code spg99 apply}: checks a file, says what differs from it, then makes it so. */
 final class ApplyCommand {
-
-    /**
-     * One difference, and the call that ends it.
-     *
-     * @param name of a tenant, or {@code TENANT/DB}
-     */
-    private record Change(String kind, String name, String details, String method, String path, Json body) {
-
-        boolean deletes() {
-            return method.equals("DELETE");
-        }
-
-        Json row() {
-            return Json.object()
-                    .with("change", kind)
-                    .with("object", name.contains("/") ? "database" : "tenant")
-                    .with("name", name)
-                    .with("settings", details);
-        }
-    }
 
     private ApplyCommand() {}
 
     static Command command() {
         return Command.of("apply", "", "Makes tenants and databases as a file says.", ApplyCommand::run)
                 .option("-f, --file FILE", "Names them in YAML or JSON; '-' is standard input.")
-                .option("--dry-run", "Only say what differs.")
+                .option("--dry-run", "Only check the file and say what differs.")
                 .option("--prune", "Also delete every tenant and database that the file does not name.")
                 .option("-y, --yes", "Do not ask before --prune deletes.");
     }
@@ -47,7 +28,13 @@ final class ApplyCommand {
             throw Failure.failed("the file names no tenant: --prune would delete everything there is");
         }
         String server = call.api().server().url();
-        List<Change> changes = differences(call.api(), wanted, call.has("--prune"));
+        List<Change> changes;
+        try {
+            changes = differences(call.api(), wanted, call.has("--prune"));
+            Preflight.check(call.api(), changes);
+        } catch (Failure e) {
+            throw e.with("nothing was changed");
+        }
         call.output()
                 .list(
                         changes.stream().map(Change::row).toList(),
@@ -77,89 +64,96 @@ final class ApplyCommand {
         int made = 0;
         for (Change change : changes) {
             try {
-                call.api().call(change.method(), change.path(), change.body());
+                call.api().call(change.kind().method, change.path(), change.body());
             } catch (Failure e) {
-                throw Failure.failed("%s %s: %s (%d of %d changes were made; call it again for the rest)"
-                        .formatted(change.kind(), change.name(), e.getMessage(), made, changes.size()));
+                throw e.about(change.title())
+                        .with("%d of %d changes were made; call it again for the rest".formatted(made, changes.size()));
             }
             made++;
         }
     }
 
+    /** Deletions come last, so that nothing is lost if an earlier change fails. */
     private static List<Change> differences(Api api, DesiredState wanted, boolean prune) {
         Map<String, Json> tenants = byName(api.all("/v2/tenants"));
         List<Change> changes = new ArrayList<>();
+        List<Change> deletions = new ArrayList<>();
         for (DesiredState.Tenant tenant : wanted.tenants()) {
-            String path = Api.path("v2", "tenants", tenant.name());
-            Map<String, Json> databases = Map.of();
-            if (tenants.containsKey(tenant.name())) {
-                databases = byName(api.all(path + "/dbs"));
-            } else {
+            String path = Api.path("v2", "tenants", tenant.name(), "dbs");
+            Json found = tenants.remove(tenant.name());
+            Map<String, Json> databases = new LinkedHashMap<>();
+            if (found == null) {
                 Json body = Json.object().with("name", tenant.name());
-                changes.add(new Change("create", tenant.name(), "", "POST", "/v2/tenants", body));
+                changes.add(new Change(Kind.CREATE_TENANT, tenant.name(), "", "/v2/tenants", body));
+            } else {
+                requireNotDeleting(tenant.name(), found);
+                databases.putAll(byName(api.all(path)));
             }
             for (DesiredState.Database database : tenant.databases()) {
-                difference(tenant.name(), database, databases.get(database.name()), changes);
+                difference(tenant.name(), database, databases.remove(database.name()))
+                        .ifPresent(changes::add);
             }
-            if (prune) {
-                List<String> named = tenant.databases().stream()
-                        .map(DesiredState.Database::name)
-                        .toList();
-                databases.keySet().stream()
-                        .filter(name -> !named.contains(name))
-                        .forEach(name ->
-                                changes.add(deletion(tenant.name() + "/" + name, "", path + Api.path("dbs", name))));
+            for (String name : living(databases)) {
+                deletions.add(new Change(
+                        Kind.DELETE_DATABASE, tenant.name() + "/" + name, "", path + Api.path(name), Json.NULL));
             }
         }
         if (prune) {
-            List<String> named =
-                    wanted.tenants().stream().map(DesiredState.Tenant::name).toList();
-            tenants.keySet().stream().filter(name -> !named.contains(name)).forEach(name -> {
-                String path = Api.path("v2", "tenants", name);
-                List<String> lost = List.copyOf(byName(api.all(path + "/dbs")).keySet());
-                String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
-                changes.add(deletion(name, details, path + "?cascade=true"));
-            });
+            changes.addAll(deletions);
+            living(tenants).forEach(name -> changes.add(tenantDeletion(api, name)));
         }
         return changes;
     }
 
-    private static Change deletion(String name, String details, String path) {
-        return new Change("delete", name, details, "DELETE", path, Json.NULL);
+    private static Change tenantDeletion(Api api, String name) {
+        String path = Api.path("v2", "tenants", name);
+        List<String> lost = living(byName(api.all(path + "/dbs")));
+        String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
+        return new Change(Kind.DELETE_TENANT, name, details, path + "?cascade=true", Json.NULL);
     }
 
-    private static void difference(
-            String tenant, DesiredState.Database wanted, @Nullable Json found, List<Change> changes) {
+    private static Optional<Change> difference(String tenant, DesiredState.Database wanted, @Nullable Json found) {
         String name = tenant + "/" + wanted.name();
         String list = Api.path("v2", "tenants", tenant, "dbs");
-        Json body = Json.object();
-        if (found == null) {
-            wanted.settings().forEach(body::with);
-            String details = wanted.settings().entrySet().stream()
-                    .map(setting -> setting.getKey() + " " + setting.getValue().text())
-                    .collect(Collectors.joining(", "));
-            changes.add(new Change("create", name, details, "POST", list, body.with("name", wanted.name())));
-            return;
+        if (found != null) {
+            requireNotDeleting(name, found);
         }
-        List<String> details = new ArrayList<>();
-        wanted.settings().forEach((field, value) -> {
-            Json now = found.get(field);
-            if (!now.equals(value)) {
-                body.with(field, value);
-                details.add("%s %s -> %s".formatted(field, now.text(), value.text()));
+        try {
+            if (found == null) {
+                SettingsChange settings = SettingsChange.ofNew(wanted.settings());
+                Json body = settings.body().with("name", wanted.name());
+                return Optional.of(new Change(Kind.CREATE_DATABASE, name, settings.description(), list, body));
             }
-        });
-        if (!details.isEmpty()) {
-            changes.add(new Change(
-                    "change", name, String.join(", ", details), "PATCH", list + Api.path(wanted.name()), body));
+            SettingsChange settings = SettingsChange.of(found, wanted.settings());
+            String path = list + Api.path(wanted.name());
+            return Optional.of(settings.differences())
+                    .filter(details -> !details.isEmpty())
+                    .map(details -> new Change(Kind.CHANGE_DATABASE, name, details, path, settings.body()));
+        } catch (Failure e) {
+            throw e.about(name);
         }
+    }
+
+    private static void requireNotDeleting(String name, Json object) {
+        if (isDeleting(object)) {
+            throw Failure.failed(name + " is still being deleted: try again when it is gone");
+        }
+    }
+
+    private static boolean isDeleting(Json object) {
+        return object.get("state").text().equals("deleting");
+    }
+
+    private static List<String> living(Map<String, Json> objects) {
+        return objects.entrySet().stream()
+                .filter(object -> !isDeleting(object.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private static Map<String, Json> byName(List<Json> objects) {
         Map<String, Json> byName = new LinkedHashMap<>();
-        objects.stream()
-                .filter(object -> !object.get("state").text().equals("deleting"))
-                .forEach(object -> byName.put(object.get("name").text(), object));
+        objects.forEach(object -> byName.put(object.get("name").text(), object));
         return byName;
     }
 }

@@ -98,6 +98,10 @@ final class Call {
         }
     }
 
+    Command command() {
+        return command;
+    }
+
     Caller caller() {
         return caller;
     }
@@ -105,7 +109,7 @@ final class Call {
     Api api() {
         Api known = api;
         if (known == null) {
-            known = new Api(Server.choose(caller, value("--profile")));
+            known = new Api(Server.choose(caller, value("--profile")), command);
             api = known;
         }
         return known;
@@ -161,7 +165,7 @@ final class Call {
         }
         Console terminal = caller.terminal()
                 .orElseThrow(() -> Failure.wrongCall(question + " Say so with --yes: there is no terminal to ask"));
-        caller.err().print(question + " [y/N] ");
+        caller.err().print(Cells.message(question) + " [y/N] ");
         caller.err().flush();
         String answer = terminal.readLine();
         if (answer == null || !answer.strip().toLowerCase(Locale.ROOT).startsWith("y")) {

@@ -33,7 +33,7 @@ record Caller(
 
     /** For people only: never data. */
     void say(String line) {
-        err.println(line);
+        err.println(Cells.message(line));
     }
 
     /** Where users keep their settings. */

@@ -4,6 +4,8 @@ import java.lang.Character.UnicodeScript;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** What stands in a table: values as people read them, in columns that are straight on a terminal whatever is in them. */
 final class Cells {
@@ -20,6 +22,12 @@ final class Cells {
             UnicodeScript.KATAKANA,
             UnicodeScript.HANGUL,
             UnicodeScript.BOPOMOFO);
+
+    private static final Pattern LINE_PART = Pattern.compile("[^\\n\\t]+");
+
+    private static final Pattern API_KEY = Pattern.compile("spg99_[\\w-]{43}");
+
+    private static final Pattern PASSWORD_IN_URL = Pattern.compile("(://[^\\s/:@]*:)[^\\s]*@");
 
     private Cells() {}
 
@@ -65,8 +73,20 @@ final class Cells {
         return plain.toString();
     }
 
+    /** Like {@link #plain}, but keeps line feeds and tabs. */
+    static String plainLines(String text) {
+        return LINE_PART.matcher(text).replaceAll(part -> Matcher.quoteReplacement(plain(part.group())));
+    }
+
+    /** Like {@link #plain}, and without secrets: a message may repeat a key or a DSN that was typed as a name. */
+    static String message(String text) {
+        return PASSWORD_IN_URL
+                .matcher(API_KEY.matcher(plain(text)).replaceAll("spg99_…"))
+                .replaceAll("$1…@");
+    }
+
     /** Embeddings and isolates turn round what follows them. */
-    private static boolean isDirection(int c) {
+    static boolean isDirection(int c) {
         return in(c, 0x202A, 0x202E) || in(c, 0x2066, 0x2069);
     }
 

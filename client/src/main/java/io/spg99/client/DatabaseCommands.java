@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** {@code spg99 db …}. */
 final class DatabaseCommands {
@@ -33,11 +34,11 @@ final class DatabaseCommands {
                         DatabaseCommands::create))),
                 Command.of("db show", "TENANT/DB", "All that is known of a database.", DatabaseCommands::show)
                         .option("--watch", "Again whenever something has changed, until Ctrl-C."),
-                settable(Command.of(
+                settable(waiting(Command.of(
                         "db set",
                         "TENANT/DB",
                         "Changes settings, without dropping a connection.",
-                        DatabaseCommands::set)),
+                        DatabaseCommands::set))),
                 waiting(Command.of("db start", "TENANT/DB", "Starts it before it is used.", DatabaseCommands::start)),
                 waiting(Command.of(
                         "db stop", "TENANT/DB", "Stops it; the next connection wakes it.", DatabaseCommands::stop)),
@@ -55,8 +56,8 @@ final class DatabaseCommands {
     private static Command settable(Command command) {
         return command.option("--size PROFILE", "L1 … L5.")
                 .option("--idle-timeout TIME", "When it stops if nobody uses it: 30s, 5m, 1h, never.")
-                .option("--min-profile PROFILE", "The smallest that the autoscaler may choose.")
-                .option("--max-profile PROFILE", "The largest that the autoscaler may choose.")
+                .option("--min-profile PROFILE", "The smallest that the autoscaler may choose (default: the size).")
+                .option("--max-profile PROFILE", "The largest that the autoscaler may choose (default: L5).")
                 .option("--autoscale on|off", "Whether its size follows its load.")
                 .option("--pool-mode transaction|session", "How clients share its connections.");
     }
@@ -123,6 +124,7 @@ final class DatabaseCommands {
                         Api.path("v2", "tenants", name.tenant(), "dbs"),
                         settings(call).with("name", name.database()));
         call.caller().say("Made %s. 'spg99 psql %s' opens it.".formatted(name, name));
+        sayLimits(call, made);
         finish(call, made, database -> !database.get("state").text().equals("creating"));
     }
 
@@ -140,34 +142,60 @@ final class DatabaseCommands {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
                     + " --max-profile, --autoscale, --pool-mode");
         }
-        call.output().one(call.api().call("PATCH", call.database().path(), settings));
+        Json changed = call.api().call("PATCH", call.database().path(), settings);
+        if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {
+            sayLimits(call, changed);
+        }
+        finish(
+                call,
+                changed,
+                database -> hasProfile(database, database.get("target_profile").text()));
+    }
+
+    /** The limits decide what a database may cost, and the user may not have named them. */
+    private static void sayLimits(Call call, Json database) {
+        if (!database.get("autoscale").isTrue()) {
+            return;
+        }
+        String min = database.get("min_profile").text();
+        String max = database.get("max_profile").text();
+        call.caller()
+                .say(
+                        (min.equals(max)
+                                ? "Autoscaling has no room: %s stays at %s. --min-profile and --max-profile set its limits."
+                                        .formatted(call.database(), min)
+                                : "Autoscaling keeps %s between %s and %s. --min-profile and --max-profile change that."
+                                        .formatted(call.database(), min, max)));
+    }
+
+    private static boolean hasProfile(Json database, String profile) {
+        return database.get("current_profile").text().equals(profile)
+                && List.of("STEADY", "COOLDOWN")
+                        .contains(database.get("scale_state").text());
     }
 
     private static void start(Call call) {
-        act(call, "start", Json.NULL, is("ready"));
+        act(call, "start", is("ready"));
     }
 
     private static void stop(Call call) {
-        act(call, "stop", Json.NULL, is("stopped"));
+        act(call, "stop", is("stopped"));
     }
 
     private static void scale(Call call) {
         String profile = call.argument(1).toUpperCase(Locale.ROOT);
-        act(
-                call,
-                "scale",
-                Json.object().with("profile", profile),
-                database -> database.get("current_profile").text().equals(profile)
-                        && List.of("STEADY", "COOLDOWN")
-                                .contains(database.get("scale_state").text()));
+        Json accepted =
+                call.api().post(call.database().path() + "/scale", Json.object().with("profile", profile));
+        sayLimits(call, accepted);
+        finish(call, accepted, database -> hasProfile(database, profile));
     }
 
     private static Predicate<Json> is(String state) {
         return database -> database.get("state").text().equals(state);
     }
 
-    private static void act(Call call, String action, Json body, Predicate<Json> done) {
-        finish(call, call.api().post(call.database().path() + "/" + action, body), done);
+    private static void act(Call call, String action, Predicate<Json> done) {
+        finish(call, call.api().post(call.database().path() + "/" + action, Json.NULL), done);
     }
 
     private static void finish(Call call, Json accepted, Predicate<Json> done) {

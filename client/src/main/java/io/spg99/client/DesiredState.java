@@ -2,12 +2,6 @@ package io.spg99.client;
 
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -40,6 +34,12 @@ record DesiredState(List<Tenant> tenants) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
     private static final Pattern PROFILE = Pattern.compile("L[1-5]");
 
+    /** The Gateway's admin console has this database name. */
+    private static final String RESERVED = "spg99";
+
+    private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration MAX_IDLE_TIMEOUT = Duration.ofDays(365);
+
     /** Tabs are taken as editors show them most often; only that they are used alike in all of a file matters. */
     private static final int TAB = 8;
 
@@ -52,7 +52,7 @@ record DesiredState(List<Tenant> tenants) {
     private record Entry(String name, Node content, int line) {}
 
     static DesiredState parse(byte[] file) {
-        String text = spaced(decode(file));
+        String text = spaced(TextInput.decode(file));
         Node root;
         try {
             root = new Yaml().compose(new StringReader(text));
@@ -77,17 +77,6 @@ record DesiredState(List<Tenant> tenants) {
             found.add(new Tenant(tenant.name(), databases(tenant)));
         }
         return new DesiredState(List.copyOf(found));
-    }
-
-    private static String decode(byte[] file) {
-        boolean utf16 = file.length > 1 && (file[0] & 0xFF) + (file[1] & 0xFF) == 0xFF + 0xFE;
-        Charset charset = utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        try {
-            String text = charset.newDecoder().decode(ByteBuffer.wrap(file)).toString();
-            return text.startsWith("\uFEFF") ? text.substring(1) : text;
-        } catch (CharacterCodingException e) {
-            throw Failure.failed("it is not text in UTF-8");
-        }
     }
 
     /** YAML knows no tabs. No value here has one, so that they can only stand for space. */
@@ -126,6 +115,11 @@ record DesiredState(List<Tenant> tenants) {
         List<Database> found = new ArrayList<>();
         if (databases != null) {
             for (Entry database : entries(databases, "database")) {
+                if (database.name().equals(RESERVED)) {
+                    throw wrong(
+                            database.line(),
+                            "'%s' is the name of the admin console: choose another".formatted(RESERVED));
+                }
                 found.add(new Database(database.name(), settings(database.content())));
             }
         }
@@ -137,10 +131,7 @@ record DesiredState(List<Tenant> tenants) {
         List<Entry> entries = new ArrayList<>();
         switch (node) {
             case SequenceNode list -> list.getValue().forEach(item -> entries.add(named(item, kind)));
-            case MappingNode map ->
-                map.getValue()
-                        .forEach(pair -> entries.add(
-                                new Entry(text(pair.getKeyNode()), pair.getValueNode(), line(pair.getKeyNode()))));
+            case MappingNode map -> map.getValue().forEach(pair -> entries.add(keyed(pair, kind)));
             default -> {
                 if (!isNothing(node)) {
                     throw wrong(line(node), "%ss must be a list, or a map by name".formatted(kind));
@@ -165,16 +156,52 @@ record DesiredState(List<Tenant> tenants) {
 
     private static Entry named(Node item, String kind) {
         if (item instanceof ScalarNode) {
-            return new Entry(text(item), item, line(item));
+            return new Entry(name(item, kind), item, line(item));
         }
         if (item instanceof MappingNode map) {
             for (NodeTuple pair : map.getValue()) {
                 if (text(pair.getKeyNode()).equals("name")) {
-                    return new Entry(text(pair.getValueNode()), item, line(pair.getValueNode()));
+                    return new Entry(name(pair.getValueNode(), kind), item, line(pair.getValueNode()));
                 }
             }
         }
         throw wrong(line(item), "this %s has no name".formatted(kind));
+    }
+
+    private static Entry keyed(NodeTuple pair, String kind) {
+        String name = name(pair.getKeyNode(), kind);
+        Node content = pair.getValueNode();
+        int line = line(pair.getKeyNode());
+        if (content instanceof ScalarNode && !isNothing(content)) {
+            throw wrong(
+                    line,
+                    "%s '%s' must be followed by fields, such as '%s', or by nothing"
+                            .formatted(kind, name, kind.equals("tenant") ? "databases: [shop]" : "size: L2"));
+        }
+        if (content instanceof MappingNode fields) {
+            for (NodeTuple field : fields.getValue()) {
+                if (text(field.getKeyNode()).equals("name")
+                        && !name(field.getValueNode(), kind).equals(name)) {
+                    throw wrong(
+                            line(field.getKeyNode()), "%s '%s' has a second name: remove one".formatted(kind, name));
+                }
+            }
+        }
+        return new Entry(name, content, line);
+    }
+
+    /** Templates write null for a missing value, and YAML reads true and no as booleans: neither is meant as a name. */
+    private static String name(Node node, String kind) {
+        if (isNothing(node)) {
+            throw wrong(line(node), "this %s has no name".formatted(kind));
+        }
+        if (node.getTag().equals(Tag.BOOL)) {
+            throw wrong(
+                    line(node),
+                    "%s is a boolean and cannot name a %s: put it in quotes if it is meant as a name"
+                            .formatted(text(node), kind));
+        }
+        return text(node);
     }
 
     private static Map<String, Json> settings(Node database) {
@@ -202,12 +229,13 @@ record DesiredState(List<Tenant> tenants) {
                 yield Json.of(word);
             }
             case "idle_timeout" -> {
-                Optional<Duration> duration = Durations.parse(word);
+                Optional<Duration> duration = Durations.parse(word)
+                        .filter(time -> time.compareTo(MIN_IDLE_TIMEOUT) >= 0 && time.compareTo(MAX_IDLE_TIMEOUT) <= 0);
                 require(
                         duration.isPresent() || word.equals("never"),
                         line,
                         field,
-                        "never, a duration like 30s, 5m or 1h30m, or a number of seconds",
+                        "never, a duration like 30s, 5m or 1h30m, or a number of seconds, from 1 second to 365 days",
                         text);
                 yield Json.of(duration.map(Durations::format).orElse(word));
             }
@@ -266,20 +294,11 @@ record DesiredState(List<Tenant> tenants) {
 
     /** From a file, or with {@code -} from standard input. */
     static DesiredState read(Caller caller, String file) throws IOException {
-        byte[] bytes;
-        if (file.equals("-")) {
-            bytes = caller.in().readNBytes(Api.MAX_ANSWER_BYTES);
-        } else {
-            Path path = caller.directory().resolve(file);
-            if (!Files.isReadable(path) || Files.isDirectory(path)) {
-                throw Failure.wrongCall("--file %s: there is no such file, or it cannot be read".formatted(file));
-            }
-            bytes = Files.readAllBytes(path);
-        }
+        byte[] bytes = TextInput.bytes(caller, "--file", file);
         try {
             return parse(bytes);
         } catch (Failure e) {
-            throw Failure.failed("%s: %s".formatted(file, e.getMessage()));
+            throw e.about(file.equals("-") ? "standard input" : file);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.spg99.client;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,37 +12,45 @@ final class Durations {
 
     static final String RULE = "a duration is like 30s, 5m, 1h30m or 2d, or a number of seconds";
 
-    private static final Pattern FORM =
-            Pattern.compile("(?:(\\d{1,4})d)?(?:(\\d{1,6})h)?(?:(\\d{1,6})m)?(?:(\\d{1,9})s)?");
-    private static final Pattern SECONDS = Pattern.compile("\\d{1,9}");
+    private static final Pattern FORM = Pattern.compile("(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
+            + "(?:(\\d{1,5}) ?(?:d|days?) ?)?"
+            + "(?:(\\d{1,6}) ?(?:h|hrs?|hours?) ?)?"
+            + "(?:(\\d{1,6}) ?(?:m|mins?|minutes?) ?)?"
+            + "(?:(\\d{1,9}) ?(?:s|secs?|seconds?))?");
+
+    /** The unit of each group of {@link #FORM}. */
+    private static final long[] SECONDS = {7 * 24 * 3600, 24 * 3600, 3600, 60, 1};
+
+    /** A longer duration could overflow a count of nanoseconds. */
+    private static final Duration LONGEST = Duration.ofDays(100_000);
 
     private Durations() {}
 
     static Optional<Duration> parse(String text) {
         String form = text.strip().toLowerCase(Locale.ROOT);
-        if (form.startsWith("pt")) {
-            try {
-                return Optional.of(Duration.parse(form));
-            } catch (DateTimeParseException e) {
-                return Optional.empty();
-            }
+        return (form.startsWith("p") ? iso(form) : withUnits(form.matches("\\d+") ? form + "s" : form))
+                .filter(duration -> !duration.isNegative() && duration.compareTo(LONGEST) <= 0);
+    }
+
+    private static Optional<Duration> iso(String form) {
+        try {
+            return Optional.of(Duration.parse(form));
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
         }
-        if (SECONDS.matcher(form).matches()) {
-            return Optional.of(Duration.ofSeconds(Long.parseLong(form)));
-        }
+    }
+
+    private static Optional<Duration> withUnits(String form) {
         Matcher parts = FORM.matcher(form);
         if (form.isEmpty() || !parts.matches()) {
             return Optional.empty();
         }
-        return Optional.of(Duration.ofDays(part(parts, 1))
-                .plusHours(part(parts, 2))
-                .plusMinutes(part(parts, 3))
-                .plusSeconds(part(parts, 4)));
-    }
-
-    private static long part(Matcher parts, int group) {
-        String digits = parts.group(group);
-        return digits == null ? 0 : Long.parseLong(digits);
+        long seconds = 0;
+        for (int unit = 0; unit < SECONDS.length; unit++) {
+            String digits = parts.group(unit + 1);
+            seconds += digits == null ? 0 : Long.parseLong(digits) * SECONDS[unit];
+        }
+        return Optional.of(Duration.ofSeconds(seconds));
     }
 
     /** As the API writes an idle timeout: {@code 1h30m}. */
@@ -56,19 +63,5 @@ final class Durations {
             }
         }
         return text.isEmpty() ? "0s" : text.toString();
-    }
-
-    /** A time, or a duration before now, as the API wants it. */
-    static String since(String option, String text) {
-        Optional<Duration> ago = parse(text);
-        if (ago.isPresent()) {
-            return Instant.now().minus(ago.get()).toString();
-        }
-        try {
-            return Instant.parse(text).toString();
-        } catch (DateTimeParseException e) {
-            throw Failure.wrongCall("%s %s: must be a time like 2026-11-22T09:00:00Z, or how long ago: 10m, 2h, 7d"
-                    .formatted(option, text));
-        }
     }
 }

@@ -23,14 +23,16 @@ final class Events {
     static Command command() {
         return Command.of("events", "", "What has happened to databases.", Events::run)
                 .option("-f, --follow", "Go on with what happens from now on, until Ctrl-C.")
-                .option("--since TIME", "From then on: a time, or how long ago (default: 1h; with --follow: now).");
+                .option(
+                        "--since TIME",
+                        "From then on: a date, a time, or how long ago (default: 1h; with --follow: now).");
     }
 
     private static void run(Call call) {
         boolean following = call.has("--follow");
         String since = call.value("--since")
                 .or(() -> following ? Optional.empty() : Optional.of(DEFAULT_SINCE))
-                .map(text -> Durations.since("--since", text))
+                .map(text -> Times.past("--since", text))
                 .orElse("");
         Output output = call.output();
         follow(
@@ -53,7 +55,7 @@ final class Events {
             try {
                 ended = read(api, path, last, silence, event);
             } catch (Failure failure) {
-                if (failure.exitCode() == Failure.NOT_ALLOWED) {
+                if (!failure.isTemporary()) {
                     throw failure;
                 }
             }

@@ -9,10 +9,21 @@ final class Failure extends RuntimeException {
     static final int WAITED_IN_VAIN = 5;
 
     private final int exitCode;
+    private final boolean temporary;
 
-    private Failure(int exitCode, String message) {
+    private Failure(int exitCode, String message, boolean temporary) {
         super(message);
         this.exitCode = exitCode;
+        this.temporary = temporary;
+    }
+
+    private Failure(int exitCode, String message) {
+        this(exitCode, message, false);
+    }
+
+    /** The server cannot answer now; the same request may succeed later. */
+    static Failure unavailable(String message) {
+        return new Failure(FAILED, message, true);
     }
 
     static Failure failed(String message) {
@@ -29,6 +40,20 @@ final class Failure extends RuntimeException {
 
     static Failure waitedInVain(String message) {
         return new Failure(WAITED_IN_VAIN, message);
+    }
+
+    /** Returns the same failure with the name of its subject in front. */
+    Failure about(String subject) {
+        return new Failure(exitCode, subject + ": " + getMessage(), temporary);
+    }
+
+    /** Returns the same failure with a remark at its end. */
+    Failure with(String remark) {
+        return new Failure(exitCode, "%s (%s)".formatted(getMessage(), remark), temporary);
+    }
+
+    boolean isTemporary() {
+        return temporary;
     }
 
     int exitCode() {

@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,9 @@ final class Json {
     static final Json NULL = new Json(Optional.empty(), Map.of(), List.of(), Kind.SCALAR);
 
     private static final JsonFactory FACTORY = new JsonFactory();
+
+    /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
     private enum Kind {
         SCALAR,
@@ -80,8 +85,10 @@ final class Json {
             }
             return value;
         } catch (JsonProcessingException e) {
-            throw Failure.failed("this is not JSON: " + e.getOriginalMessage() + ", at line "
-                    + e.getLocation().getLineNr());
+            // The parser's own message quotes the text, which may be a key.
+            JsonLocation at = e.getLocation();
+            throw Failure.failed("this is not JSON"
+                    + (at == null ? "" : " at line %d, column %d".formatted(at.getLineNr(), at.getColumnNr())));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -196,7 +203,9 @@ final class Json {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return text.toString();
+        return UNPRINTABLE
+                .matcher(text.toString())
+                .replaceAll(found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
     }
 
     private void write(JsonGenerator generator) throws IOException {

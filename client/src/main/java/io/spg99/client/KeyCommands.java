@@ -1,7 +1,5 @@
 package io.spg99.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -22,7 +20,7 @@ final class KeyCommands {
                                 KeyCommands::create)
                         .option("--tenant TENANT", "A key for this tenant only.")
                         .option("--can WORDS", "What it may do but look, with commas: " + PERMISSIONS + "; or all.")
-                        .option("--expires TIME", "When it ends: in 30d, 12h …"),
+                        .option("--expires TIME", "When it ends: a date, a time, or a duration like 30d."),
                 Command.of("key revoke", "ID", "Ends an API key at once.", KeyCommands::revoke)
                         .option("-y, --yes", "Do not ask."));
     }
@@ -44,11 +42,7 @@ final class KeyCommands {
         Json body = Json.object().with("name", call.argument(0));
         call.value("--tenant").ifPresent(tenant -> body.with("scope", "tenant").with("tenant", tenant));
         call.value("--can").ifPresent(words -> body.with("permissions", permissions(words, call.has("--tenant"))));
-        call.value("--expires").ifPresent(text -> {
-            Duration life = Durations.parse(text)
-                    .orElseThrow(() -> Failure.wrongCall("--expires %s: %s".formatted(text, Durations.RULE)));
-            body.with("expires_at", Instant.now().plus(life).toString());
-        });
+        call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
         call.output().one(call.api().post("/v2/keys", body));
         call.caller().say("The secret is not shown again.");
     }

@@ -54,7 +54,7 @@ public final class Main {
             return 0;
         } catch (Failure e) {
             caller.out().flush();
-            caller.say("spg99: " + Cells.plain(String.valueOf(e.getMessage())));
+            caller.say("spg99: " + e.getMessage());
             return e.exitCode();
         } catch (IOException e) {
             caller.out().flush();

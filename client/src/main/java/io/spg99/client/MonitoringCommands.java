@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,6 +13,9 @@ import java.util.stream.Stream;
 final class MonitoringCommands {
 
     private static final String DEFAULT_SINCE = "1h";
+
+    /** The most lines that the API gives at once. */
+    private static final int LOG_PAGE = 1000;
 
     /** Of a statement in a table: the other forms have all of it. */
     private static final int SHORT = 80;
@@ -39,7 +43,7 @@ final class MonitoringCommands {
                 Command.of("logs", "TENANT/DB", "What its server has logged.", MonitoringCommands::logs)
                         .option("-f, --follow", "Go on with what comes, until Ctrl-C.")
                         .option("--grep TEXT", "Only lines with this text.")
-                        .option("--since TIME", "From then on: a time, or how long ago (default: 1h)."));
+                        .option("--since TIME", "From then on: a date, a time, or how long ago (default: 1h)."));
     }
 
     private static void top(Call call) {
@@ -161,17 +165,29 @@ final class MonitoringCommands {
     }
 
     private static void logs(Call call) {
-        String since = Durations.since("--since", call.value("--since").orElse(DEFAULT_SINCE));
+        String since = Times.past("--since", call.value("--since").orElse(DEFAULT_SINCE));
         String search = call.value("--grep").orElse("");
         String path = call.database().path() + "/logs";
         Output output = call.output();
         if (!call.has("--follow")) {
-            rows(call.api().get(Api.query(path, "since", since, "search", search)))
-                    .forEach(line -> print(output, line));
+            lines(call.api(), path, since, search).forEach(line -> print(output, line));
             return;
         }
         String stream = Api.query(path, "since", since, "search", search, "follow", "true");
         Events.follow(call.api(), stream, Duration.ZERO, line -> print(output, line));
+    }
+
+    /** Returns all lines since a time, oldest first. The API gives them page by page from the newest one back. */
+    private static List<Json> lines(Api api, String path, String since, String search) {
+        List<Json> lines = new ArrayList<>();
+        List<Json> page;
+        do {
+            String before = lines.isEmpty() ? "" : lines.getFirst().get("id").text();
+            page = rows(api.get(
+                    Api.query(path, "since", since, "search", search, "limit", "" + LOG_PAGE, "before", before)));
+            lines.addAll(0, page);
+        } while (page.size() == LOG_PAGE);
+        return lines;
     }
 
     private static void print(Output output, Json line) {

@@ -76,7 +76,7 @@ final class Output {
     /** What has a text of its own, which others read: a DSN, a script. */
     void text(String text, Json object) {
         if (isTable()) {
-            out.print(text.endsWith("\n") ? text : text + "\n");
+            out.print(Cells.plainLines(text.endsWith("\n") ? text : text + "\n"));
         } else {
             value(object);
         }
@@ -105,8 +105,16 @@ final class Output {
     private static String yaml(Json value) {
         DumperOptions options = new DumperOptions();
         options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
-        options.setAllowUnicode(true);
+        options.setNonPrintableStyle(DumperOptions.NonPrintableStyle.ESCAPE);
         options.setSplitLines(false);
+        options.setAllowUnicode(true);
+        String text = new Yaml(options).dump(value.toJava());
+        if (text.chars()
+                .noneMatch(c -> Cells.isDirection(c) || (Character.isISOControl(c) && c != '\n' && c != '\t'))) {
+            return text;
+        }
+        // The library takes direction characters for printable, unless it has to write ASCII.
+        options.setAllowUnicode(false);
         return new Yaml(options).dump(value.toJava());
     }
 

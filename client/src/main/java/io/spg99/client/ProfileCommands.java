@@ -3,17 +3,12 @@ package io.spg99.client;
 import java.io.Console;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /** {@code spg99 login}, {@code logout}, {@code profile …}. An API key never comes as an argument: those are seen by everybody. */
 final class ProfileCommands {
-
-    /** No key is near it. */
-    private static final int MAX_KEY_BYTES = 4096;
 
     private ProfileCommands() {}
 
@@ -44,39 +39,40 @@ final class ProfileCommands {
                 .map(file ->
                         call.caller().directory().resolve(file).toAbsolutePath().normalize());
         // Of a platform that vouches for its API it is the Gateway's, too.
-        Server server = new Server(url, key(call, url), ca, ca, "what was given");
+        Server server = new Server(url, key(call, url), ca, ca, "the command line", keyOrigin(call));
         // A key that does not work is better found out now.
-        new Api(server).get("/v2/tenants?limit=1");
+        new Api(server, call.command()).get("/v2/tenants?limit=1");
         Profiles.of(call.caller()).save(name, server);
         call.caller().say("Logged in. 'spg99 --profile %s …' uses %s.".formatted(name, url));
         call.output().one(Json.object().with("name", name).with("url", url));
     }
 
+    private static String keyOrigin(Call call) {
+        return call.value("--key-file")
+                .map(file -> "--key-file " + file)
+                .orElse(call.caller().terminal().isPresent() ? "what you typed" : "standard input");
+    }
+
     private static String key(Call call, String url) throws IOException {
         Optional<String> file = call.value("--key-file");
         Optional<Console> terminal = call.caller().terminal();
-        String key;
-        if (file.isPresent()) {
-            Path path = call.caller().directory().resolve(file.get());
-            if (!Files.isReadable(path)) {
-                throw Failure.wrongCall(
-                        "--key-file %s: there is no such file, or it cannot be read".formatted(file.get()));
-            }
-            key = Files.size(path) > MAX_KEY_BYTES ? "" : Files.readString(path);
-        } else if (terminal.isPresent()) {
+        String text;
+        if (file.isEmpty() && terminal.isPresent()) {
             char[] typed = terminal.get().readPassword("API key for %s: ", url);
-            key = typed == null ? "" : new String(typed);
+            text = typed == null ? "" : new String(typed);
         } else {
-            key = new String(call.caller().in().readNBytes(MAX_KEY_BYTES), StandardCharsets.UTF_8);
+            byte[] bytes = TextInput.bytes(call.caller(), "--key-file", file.orElse("-"));
+            try {
+                text = TextInput.decode(bytes);
+            } catch (Failure e) {
+                throw e.about(keyOrigin(call));
+            }
         }
-        String clean = key.strip();
-        if (clean.isEmpty() || !clean.matches("[!-~]+")) {
-            throw Failure.wrongCall(
-                    clean.isEmpty()
-                            ? "no API key: write it to standard input, or name a file with --key-file"
-                            : "that is no API key: it must be one word");
+        String key = Server.key(text, keyOrigin(call));
+        if (key.isEmpty()) {
+            throw Failure.wrongCall("no API key: write it to standard input, or name a file with --key-file");
         }
-        return clean;
+        return key;
     }
 
     private static void list(Call call) {

@@ -16,14 +16,20 @@ import java.util.Optional;
  * @param key    empty if none is known: what needs none works all the same
  * @param ca     certificate authority of the Gateway, if it is on this machine
  * @param apiCa  the one of the API itself, if that is not of those which everybody knows
- * @param origin where this was read, for messages
+ * @param origin where the address was read, for messages
+ * @param keyOrigin where the key was read, for messages
  */
-record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, String origin) {
+record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, String origin, String keyOrigin) {
 
     private static final Path DEV_FILE = Path.of(".spg99", "dev.json");
 
     /** Where a node keeps its data if it is not told otherwise. */
     private static final String NODE_DATA = "/var/lib/spg99";
+
+    private static final String TOKEN = "SPG99_TOKEN";
+
+    /** No key is near it. */
+    private static final int MAX_KEY_LENGTH = 4096;
 
     static Server choose(Caller caller, Optional<String> profile) {
         if (profile.isPresent()) {
@@ -34,17 +40,30 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         if (url.isPresent() && named.isPresent()) {
             throw Failure.wrongCall("SPG99_URL and SPG99_PROFILE both name a server: unset one of them");
         }
-        Server server = url.map(
-                        address -> new Server(checked(address), "", Optional.empty(), Optional.empty(), "SPG99_URL"))
+        Server server = url.map(address ->
+                        new Server(checked(address), "", Optional.empty(), Optional.empty(), "SPG99_URL", TOKEN))
                 .or(() -> named.map(name -> Profiles.of(caller).get(name)))
                 .or(() -> dev(caller.directory()))
                 .or(() -> node(caller))
                 .orElseGet(() -> Profiles.of(caller).only());
-        return caller.variable("SPG99_TOKEN").map(server::withKey).orElse(server);
+        return caller.variable(TOKEN).map(server::withKey).orElse(server);
     }
 
     private Server withKey(String token) {
-        return new Server(url, token.strip(), ca, apiCa, origin);
+        return new Server(url, key(token, TOKEN), ca, apiCa, origin, TOKEN);
+    }
+
+    /**
+     * Returns an API key without what surrounds it when it is copied.
+     *
+     * @throws Failure if it cannot be a key; the message does not repeat it
+     */
+    static String key(String text, String keyOrigin) {
+        String key = TextInput.unquoted(text).replaceFirst("^Bearer +", "");
+        if (!key.matches("[!-~]{0,%d}".formatted(MAX_KEY_LENGTH))) {
+            throw Failure.wrongCall("what is in %s is no API key: a key is one word".formatted(keyOrigin));
+        }
+        return key;
     }
 
     /** What {@code spg99 dev} wrote, here or in a directory above. */
@@ -83,7 +102,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
     static Server read(Path file) {
         Json json;
         try {
-            json = Json.parse(Files.readString(file));
+            json = Json.parse(TextInput.decode(TextInput.bytes(file)));
         } catch (IOException | Failure e) {
             throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
@@ -92,9 +111,10 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         }
         return new Server(
                 checked(json.get("api_url").text()),
-                json.get("api_key").text(),
+                key(json.get("api_key").text(), "api_key of " + file),
                 path(json, "gateway_ca"),
                 path(json, "api_ca"),
+                file.toString(),
                 file.toString());
     }
 
@@ -106,7 +126,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
 
     /** An address as people type it, made complete. */
     static String checked(String address) {
-        String text = address.strip();
+        String text = TextInput.unquoted(address);
         if (!text.contains("://")) {
             boolean here = text.matches("(localhost|127\\.[0-9.]+|\\[::1])(:.*)?");
             text = (here ? "http://" : "https://") + text;

@@ -1,11 +1,11 @@
 package io.spg99.client;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** What concerns the server as a whole: {@code status}, {@code nodes}, {@code console}, {@code usage}, {@code api}. */
 final class ServerCommands {
@@ -45,8 +45,8 @@ final class ServerCommands {
                                                         "console_url",
                                                         call.api().server().url() + "/"))),
                 Command.of("usage", "", "What was used, by tenant and database.", ServerCommands::usage)
-                        .option("--from TIME", "From then on: a time, or how long ago.")
-                        .option("--to TIME", "Until then."),
+                        .option("--from TIME", "From then on: a date, a time, or how long ago.")
+                        .option("--to TIME", "Until then; a date means the start of that day."),
                 Command.of("api", "METHOD PATH", "Calls the HTTP API: spg99 api GET /v2/tenants", ServerCommands::api)
                         .option("-d, --data JSON", "The body; '-' reads it from standard input."));
     }
@@ -88,17 +88,15 @@ final class ServerCommands {
     private static Json health(Call call) {
         Api.Answer answer = call.api().send("GET", "/v2/health", "");
         if (!answer.text().contains("\"roles\"")) {
-            throw call.api().failure("GET", "/v2/health", answer);
+            throw call.api().failure("/v2/health", answer);
         }
         return Json.parse(answer.text());
     }
 
     private static void usage(Call call) {
-        String from = call.value("--from")
-                .map(text -> Durations.since("--from", text))
-                .orElse("");
-        String to =
-                call.value("--to").map(text -> Durations.since("--to", text)).orElse("");
+        String from =
+                call.value("--from").map(text -> Times.past("--from", text)).orElse("");
+        String to = call.value("--to").map(text -> Times.past("--to", text)).orElse("");
         Json usage = call.api().get(Api.query("/v2/account/usage", "from", from, "to", to, "limit", "500"));
         if (!call.output().isTable()) {
             call.output().one(usage);
@@ -136,9 +134,13 @@ final class ServerCommands {
         }
         String data = call.value("--data").orElse("");
         if (data.equals("-")) {
-            data = new String(call.caller().in().readNBytes(Api.MAX_ANSWER_BYTES), StandardCharsets.UTF_8);
+            try {
+                data = TextInput.decode(call.caller().in().readNBytes(Api.MAX_ANSWER_BYTES + 1), Api.MAX_ANSWER_BYTES);
+            } catch (Failure e) {
+                throw e.about("standard input");
+            }
         }
-        Api.Answer answer = call.api().send(method, path, data);
+        Api.Answer answer = call.api().send(method, escaped(path), data);
         if (answer.text().stripLeading().startsWith("{")
                 || answer.text().stripLeading().startsWith("[")) {
             Json json = Json.parse(answer.text());
@@ -149,9 +151,17 @@ final class ServerCommands {
         }
         if (!answer.good()) {
             throw switch (answer.status()) {
-                case 401, 403 -> Failure.notAllowed("%s %s answered %d".formatted(method, path, answer.status()));
+                case 401 -> call.api().failure(path, answer);
+                case 403 -> call.api().forbidden("%s %s answered 403".formatted(method, path));
                 default -> Failure.failed("%s %s answered %d".formatted(method, path, answer.status()));
             };
         }
+    }
+
+    /** Escapes what a URL cannot hold, such as the space in a time. What is escaped already stays as it is. */
+    private static String escaped(String path) {
+        return Pattern.compile("[^\\w/?&=:@!$'()*+,;.~%-]|%(?!\\p{XDigit}{2})")
+                .matcher(path)
+                .replaceAll(found -> Api.encode(found.group()));
     }
 }

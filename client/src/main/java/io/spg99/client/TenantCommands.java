@@ -5,7 +5,8 @@ import java.util.List;
 /** {@code spg99 tenant …}. Passwords are printed by {@code credentials} only, so that they do not get into logs by the way. */
 final class TenantCommands {
 
-    private static final List<String> SECRET = List.of("pg_password", "dsn_template");
+    /** The fields that are known to hold no password. A newer server may send it in further ones. */
+    private static final List<String> SHOWN = List.of("id", "name", "pg_user", "state", "created_at");
 
     private TenantCommands() {}
 
@@ -48,7 +49,7 @@ final class TenantCommands {
     }
 
     private static Json withoutSecrets(Json tenant) {
-        SECRET.forEach(tenant.fields()::remove);
+        tenant.fields().keySet().retainAll(SHOWN);
         return tenant;
     }
 

@@ -1,7 +1,5 @@
 package io.spg99.client;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -17,7 +15,7 @@ final class TokenCommands {
                         "Makes a token with which one machine joins the platform: 'spg99 join' takes it there.",
                         TokenCommands::create)
                 .option("--roles WORDS", "Roles that its node may have, with commas (default: any).")
-                .option("--valid TIME", "How long it is good (default: 1h)."));
+                .option("--valid TIME", "How long it is good, or until when (default: 1h)."));
     }
 
     private static void create(Call call) {
@@ -26,11 +24,7 @@ final class TokenCommands {
                 .ifPresent(words -> body.with(
                         "roles",
                         Json.list(Stream.of(words.split("[, ]+")).map(Json::of).toList())));
-        call.value("--valid").ifPresent(text -> {
-            Duration life = Durations.parse(text)
-                    .orElseThrow(() -> Failure.wrongCall("--valid %s: %s".formatted(text, Durations.RULE)));
-            body.with("expires_at", Instant.now().plus(life).toString());
-        });
+        call.value("--valid").ifPresent(text -> body.with("expires_at", Times.future("--valid", text)));
         Json made = call.api().post("/v2/nodes/tokens", body);
         call.output().text(made.get("token").text(), made);
         call.caller()

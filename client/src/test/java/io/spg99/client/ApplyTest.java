@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -92,6 +93,75 @@ class ApplyTest {
         assertEquals(Failure.FAILED, apply("tenants: []", "--prune", "--yes").exitCode());
     }
 
+    private Json shop() {
+        return platform.find("acme", "shop").orElseThrow();
+    }
+
+    private String shopChanges(String settings) {
+        Outcome outcome =
+                apply("tenants: {acme: {databases: {shop: {%s}}}}".formatted(settings), "--dry-run", "-ojson");
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        return Json.parse(outcome.out()).items().stream()
+                .map(change -> change.get("settings").text())
+                .collect(Collectors.joining());
+    }
+
+    @Test
+    void theSizeIsComparedWithTheProfileUnlessTheAutoscalerChoseIt() {
+        shop().with("target_profile", "L2");
+        assertEquals("size L2 -> L1", shopChanges("size: L1"));
+        assertEquals(
+                "autoscale false -> true, size L1 -> L2, min_profile L1 -> L2, max_profile L1 -> L5",
+                shopChanges("autoscale: on"));
+        assertEquals("max_profile default -> L1", shopChanges("max_profile: L1"));
+
+        shop().with("autoscale", true).with("max_profile", "L5");
+        assertEquals("", shopChanges("size: L1, autoscale: on"));
+        assertEquals("size L2 -> L1, autoscale true -> false", shopChanges("size: L1, autoscale: off"));
+    }
+
+    /** Asserts that a dry run and a real run fail alike, before the first change. */
+    private void assertRefusedAtOnce(int exitCode, String reason, String file) {
+        Outcome dry = apply(file, "--prune", "--dry-run");
+        assertEquals(exitCode, dry.exitCode(), dry.toString());
+        assertTrue(dry.err().contains(reason), dry.toString());
+        assertEquals(dry, apply(file, "--prune", "--yes"));
+        assertEquals(List.of(), platform.changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+                    b: {min_profile: L3, max_profile: L2}         | acme/b: min_profile L3 is larger than max_profile L2
+                    b: {size: L4, autoscale: on, max_profile: L2} | acme/b: size L4 is above max_profile L2
+                    shop: {min_profile: L3}                       | min_profile L3 is larger than max_profile L2
+                    shop: {autoscale: on}                         | would shrink the database from L3 to its max_profile L2
+                    shop: {autoscale: on, size: L1, min_profile: L2} | size L1 is below min_profile L2
+                    old:                                          | acme/old is still being deleted
+                    """)
+    void settingsThatTheServerWouldRefuseStopEverything(String database, String reason) {
+        shop().with("size", "L3").with("max_profile", "L2").with("max_profile_chosen", true);
+        platform.find("acme", "old").orElseThrow().with("state", "deleting");
+        assertRefusedAtOnce(Failure.FAILED, reason, "tenants: {first: , acme: {databases: {%s }}}".formatted(database));
+    }
+
+    @Test
+    void aKeyAPlanOrAConnectionThatStandsInTheWayStopsEverything() {
+        platform.find("acme", "old").orElseThrow().with("active_connections", 2);
+        assertRefusedAtOnce(Failure.FAILED, "delete acme/old: the database has 2 active connections", FILE);
+
+        platform.answers.put(
+                "/v2/account/usage",
+                new Api.Answer(200, "{\"plan\": \"trial\", \"limits\": {\"tenants\": 3, \"databases\": 4}}"));
+        platform.answers.put("/v2/dbs", new Api.Answer(200, "{\"total\": 3}"));
+        assertRefusedAtOnce(
+                Failure.FAILED, "the plan trial limits databases to 4, and the file would make them 5", FILE);
+
+        platform.key("account", "can_create_tenant", "can_create_db", "can_scale");
+        assertRefusedAtOnce(Failure.NOT_ALLOWED, "use one with can_delete; the key is from SPG99_TOKEN", FILE);
+        platform.key("tenant", "can_create_db", "can_scale", "can_delete");
+        assertRefusedAtOnce(Failure.NOT_ALLOWED, "create new: this API key is only for tenant 'acme'", FILE);
+    }
+
     @Test
     void whatCouldNotBeDoneIsSaidWithWhatWas() {
         platform.answers.put("/v2/tenants/acme/dbs/shop", FakePlatform.error(409, "Conflict", "it is being deleted"));
@@ -139,6 +209,17 @@ class ApplyTest {
                     'tenants:\\n  - databases: []'                 | line 2: this tenant has no name
                     'tenants:\\n  a:\\n\\tb:'                      | line 3: it is indented with a tab
                     'tenants:\\n  a: [b'                           | line 2
+                    '{"tenants": [{"name": null}]}'                | line 1: this tenant has no name
+                    'tenants: {a: {databases: [null]}}'            | line 1: this database has no name
+                    'tenants: {null: }'                            | line 1: this tenant has no name
+                    'tenants: [{name: false}]'                     | line 1: false is a boolean
+                    'tenants: [2026]'                              | line 1: '2026' cannot name a tenant
+                    'tenants: {a: shop}'                           | line 1: tenant 'a' must be followed by fields
+                    'tenants: {a: {databases: {b: L2}}}'           | line 1: database 'b' must be followed by fields
+                    'tenants: {a: {name: b}}'                      | line 1: tenant 'a' has a second name
+                    'tenants: {a: {databases: [spg99]}}'           | line 1: 'spg99' is the name of the admin console
+                    'tenants: {a: {databases: {b: {idle_timeout: 0}}}}'    | from 1 second to 365 days, not '0'
+                    'tenants: {a: {databases: {b: {idle_timeout: 366d}}}}' | from 1 second to 365 days, not '366d'
                     'tenants: 7'                                   | line 1: tenants must be a list
                     'tenants: []\\n---\\ntenants: []'              | line 2
                     """)

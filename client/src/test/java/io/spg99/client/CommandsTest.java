@@ -9,6 +9,8 @@ import io.spg99.client.FakePlatform.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands as a script calls them: without a terminal. */
 class CommandsTest {
@@ -138,10 +141,96 @@ class CommandsTest {
         assertRefused(Failure.FAILED, "is it the right address?", "tenant", "list");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | there is no such database in this tenant: GET …/dbs | \
+            there is no database 'acme/shp': 'spg99 db list acme' lists the tenant's databases
+            db create acne/x | /v2/tenants/acne/dbs | 404 | there is no such tenant: GET /v2/tenants lists those | \
+            there is no tenant 'acne': 'spg99 tenant list' lists the tenants
+            key revoke ci | /v2/keys/ci | 404 | there is no such API key: GET /v2/keys lists those there are | \
+            there is no API key with the ID 'ci': 'spg99 key list' lists the IDs
+            queries a/b --cancel 7 | /v2/tenants/a/dbs/b/queries/7/cancel | 404 | this query is not running: GET … | \
+            query '7' is not running: 'spg99 queries a/b --running' lists those that are
+            tenant delete acme | /v2/tenants/acme | 409 | delete them first, or use cascade=true | \
+            delete them first, or use --cascade
+            db delete a/b | /v2/tenants/a/dbs/b | 409 | close them, or delete with force=true | \
+            close them, or delete with --force
+            usage | /v2/account/usage | 400 | query parameter "from" must be before "to" | --from must be before --to
+            key create ci | /v2/keys | 400 | field "expires_at" is in the past | --expires is in the past
+            token create | /v2/nodes/tokens | 400 | field "expires_at" must be within | --valid must be within
+            db set a/b --size L3 | /v2/tenants/a/dbs/b | 400 | raise max_profile | raise --max-profile
+            tenant list | /v2/tenants | 503 | it starts: GET /v2/health says why | it starts: 'spg99 status' says why
+            tenant list | /v2/tenants | 409 | it is busy: POST /v2/later helps | it is busy
+            """)
+    void anErrorOfTheApiIsToldInTheTermsOfTheCommand(String call, String path, int status, String said, String told) {
+        platform.answers.put(path, FakePlatform.error(status, "Refused", said));
+        assertEquals("spg99: " + told + "\n", platform.run(call.split(" ")).err());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2026-03-01, 2026-03-01T00:00:00Z",
+        "20260301, 2026-03-01T00:00:00Z",
+        "2026-03, 2026-03-01T00:00:00Z",
+        "2026/3/1 9:30, 2026-03-01T09:30:00Z",
+        "2026-03-01 09:30:15.25+02, 2026-03-01T07:30:15.250Z",
+        "2026-03-01T09:30:00-01:30, 2026-03-01T11:00:00Z"
+    })
+    void aTimeIsReadAsPeopleTypeIt(String typed, String sent) {
+        assertEquals(0, platform.run("usage", "--from", typed).exitCode());
+        assertEquals(List.of("/v2/account/usage?from=" + sent + "&limit=500"), platform.reads);
+        assertEquals(sent, Times.future("--expires", typed));
+    }
+
+    @Test
+    void aDurationCountsFromNowAndAnAmbiguousDateIsRefused() {
+        Instant before = Instant.now();
+        Instant past = Instant.parse(Times.past("--since", "2 hours ago")).plus(Duration.ofHours(2));
+        Instant future = Instant.parse(Times.future("--expires", "in 1w")).minus(Duration.ofDays(7));
+        for (Instant now : List.of(past, future)) {
+            assertFalse(now.isBefore(before) || now.isAfter(Instant.now()), now.toString());
+        }
+        for (String typed : List.of("01/02/2026", "2026-02-30", "20261301")) {
+            assertRefused(Failure.WRONG_CALL, "must be a date like 2026-11-22", "logs", "acme/shop", "--since", typed);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"table", "json", "yaml"})
+    void noCharacterThatCommandsATerminalIsPrinted(String form) {
+        String hostile = "a\u001b[31m\u0007\u009b\u007f\r";
+        Json line = Json.object().with("message", hostile).with("code", "b\u202e");
+        platform.answers.put(
+                "/v2/tenants/acme/dbs/shop/logs",
+                new Api.Answer(200, Json.list(List.of(line)).line()));
+        platform.answers.put("/text", new Api.Answer(200, hostile));
+        Outcome logs = platform.run("logs", "acme/shop", "-o", form);
+        for (Outcome outcome : List.of(
+                logs,
+                platform.run("api", "GET", "/text", "-o", form),
+                platform.run("db", "list", "--state", hostile, "-o", form))) {
+            String all = outcome.out() + outcome.err();
+            assertTrue(all.contains("[31m"), all);
+            assertTrue(all.chars().noneMatch(c -> c != '\n' && (Character.isISOControl(c) || c == '\u202e')), all);
+        }
+        if (form.equals("json")) {
+            assertEquals(line, Json.parse(logs.out()));
+        }
+    }
+
+    @Test
+    void theLimitsOfAutoscalingAreSaidWhenItIsTurnedOn() {
+        Outcome made = platform.run("db", "create", "acme/new", "--autoscale", "on");
+        assertTrue(made.err().contains("keeps acme/new between L1 and L5"), made.toString());
+        Outcome pinned = platform.run("db", "set", "acme/shop", "--autoscale", "on", "--max-profile", "L1");
+        assertTrue(pinned.err().contains("no room: acme/shop stays at L1"), pinned.toString());
+    }
+
     @Test
     void aCommandThatTheServerIsTooOldForSaysSo() {
         platform.answers.put("/v2/keys", FakePlatform.error(404, "NotFound", "there is nothing at this path"));
-        assertRefused(Failure.FAILED, "does not have GET /v2/keys: this command needs a newer server", "key", "list");
+        assertRefused(
+                Failure.FAILED, "is too old for 'spg99 key list': this command needs a newer server", "key", "list");
     }
 
     @Test
@@ -164,7 +253,24 @@ class CommandsTest {
 
     @Test
     void passwordsArePrintedOnlyByCommandsThatAreForIt() {
-        assertFalse(platform.run("tenant", "create", "new", "-o", "json").out().contains("geheim"));
+        platform.answers.put(
+                "/v2/tenants/acme/credentials/rotate",
+                new Api.Answer(200, "{\"pg_user\": \"tnt_a\", \"pg_password\": \"geheim\", \"later\": [\"geheim\"]}"));
+        for (String form : List.of("table", "json", "yaml")) {
+            for (Outcome outcome : List.of(
+                    platform.run("tenant", "create", "new", "-o", form),
+                    platform.run("tenant", "rotate", "acme", "--yes", "-o", form))) {
+                assertEquals(0, outcome.exitCode(), outcome.toString());
+                assertFalse(outcome.toString().contains("geheim"), outcome.toString());
+            }
+        }
+        assertRefused(
+                Failure.WRONG_CALL,
+                "'postgres://tnt_a:…@host/shop'",
+                "db",
+                "show",
+                "postgres://tnt_a:geheim@host/shop");
+        assertRefused(Failure.WRONG_CALL, "'spg99_…' is too much", "login", "localhost", "spg99_" + "k".repeat(43));
         assertTrue(platform.run("dsn", "acme/shop").out().contains("geheim"));
     }
 

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A server with the part of HTTP API v2 that the client's tests need: tenants and databases in memory. */
 final class FakePlatform implements AutoCloseable {
@@ -33,6 +34,9 @@ final class FakePlatform implements AutoCloseable {
     /** Method and path of what was asked, but for reads. */
     final List<String> changes = new ArrayList<>();
 
+    /** Path and query of each read. */
+    final List<String> reads = new ArrayList<>();
+
     /** Given in place of any other answer, by path. */
     final Map<String, Api.Answer> answers = new HashMap<>();
 
@@ -40,10 +44,25 @@ final class FakePlatform implements AutoCloseable {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", this::handle);
         server.start();
+        key("global", "can_create_tenant", "can_create_db", "can_scale", "can_delete");
+        answers.put("/v2/account/usage", good(200, Json.object().with("limits", Json.NULL)));
     }
 
     String url() {
         return "http://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    /** Sets what the server says of the key in use. */
+    void key(String scope, String... permissions) {
+        Json may = Json.list(Stream.of(permissions).map(Json::of).toList());
+        answers.put(
+                "/v2/keys/current",
+                good(
+                        200,
+                        Json.object()
+                                .with("scope", scope)
+                                .with("tenant", "acme")
+                                .with("permissions", may)));
     }
 
     void add(String tenant, String... databases) {
@@ -62,6 +81,10 @@ final class FakePlatform implements AutoCloseable {
                 .with("state", "stopped")
                 .with("idle_timeout", "5m")
                 .with("autoscale", false)
+                .with("min_profile", "L1")
+                .with("min_profile_chosen", false)
+                .with("max_profile", "L1")
+                .with("max_profile_chosen", false)
                 .with("last_error", Json.NULL);
     }
 
@@ -88,6 +111,8 @@ final class FakePlatform implements AutoCloseable {
         }
         if (!method.equals("GET")) {
             changes.add(method + " " + exchange.getRequestURI());
+        } else {
+            reads.add(path + "?" + exchange.getRequestURI().getQuery());
         }
         byte[] bytes = answer.text().getBytes(StandardCharsets.UTF_8);
         exchange.sendResponseHeaders(answer.status(), bytes.length == 0 ? -1 : bytes.length);
@@ -105,10 +130,18 @@ final class FakePlatform implements AutoCloseable {
                         : good(
                                 200,
                                 Json.parse(
-                                        "{\"paths\": {\"/v2/tenants\": {}, \"/v2/tenants/{t}/dbs/{d}\": {}, \"/v2/tenants/{t}/dbs\": {}}}"));
+                                        "{\"paths\": {\"/v2/tenants\": {}, \"/v2/tenants/{t}/dbs/{d}\": {}, \"/v2/tenants/{t}/dbs\": {},"
+                                                + " \"/v2/keys/{k}\": {}, \"/v2/tenants/{t}/dbs/{d}/queries/{q}/cancel\": {}}}"));
             case "POST 3" -> {
                 tenants.put(Json.parse(body).get("name").text(), new LinkedHashMap<>());
-                yield good(201, Json.parse(body).with("pg_password", PASSWORD));
+                yield good(
+                        201,
+                        Json.parse(body)
+                                .with("pg_password", PASSWORD)
+                                .with(
+                                        "connect",
+                                        Json.object()
+                                                .with("psql", "psql postgres://tnt_a:" + PASSWORD + "@db.example")));
             }
             case "GET 5" ->
                 path[4].equals("credentials")
@@ -126,6 +159,9 @@ final class FakePlatform implements AutoCloseable {
                 Json wanted = Json.parse(body);
                 String name = wanted.get("name").text();
                 Json made = database(path[3], name);
+                if (wanted.get("autoscale").isTrue()) {
+                    made.with("max_profile", "L5");
+                }
                 wanted.fields().forEach(made::with);
                 databases(path[3]).put(name, made);
                 yield good(201, made);

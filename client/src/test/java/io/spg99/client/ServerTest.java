@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.client.FakePlatform.Outcome;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,6 +135,31 @@ class ServerTest {
         assertEquals(0, runIn(project, "tenant", "list").exitCode());
         environment.put("SPG99_PROFILE", "work");
         assertEquals(Failure.WRONG_CALL, runIn(project, "tenant", "list").exitCode());
+    }
+
+    @Test
+    void aRefusedKeyIsNamedByWhereItCameFrom() throws IOException {
+        writeDevFile(platform.url(), "spg99_stale");
+        Path project = home.resolve("project");
+        assertTrue(runIn(project, "tenant", "list").err().contains("key in " + project.resolve(".spg99/dev.json")));
+        environment.put("SPG99_TOKEN", "spg99_other");
+        for (String call : List.of("tenant list", "api GET /v2/tenants", "events")) {
+            String error = runIn(project, call.split(" ")).err();
+            assertTrue(error.contains("key in SPG99_TOKEN") && !error.contains("dev.json"), error);
+        }
+        assertTrue(run("spg99_typo", "login", platform.url()).err().contains("key in standard input"));
+        environment.put("SPG99_TOKEN", "first\nsecond");
+        assertEquals(
+                "spg99: what is in SPG99_TOKEN is no API key: a key is one word\n",
+                runIn(project, "tenant", "list").err());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void aKeyIsReadAsWindowsSavesIt(String charset) throws IOException {
+        Files.writeString(home.resolve("key"), "\uFEFF\"" + FakePlatform.KEY + "\"\r\n", Charset.forName(charset));
+        Outcome login = run("", "login", platform.url(), "--key-file", "key");
+        assertEquals(0, login.exitCode(), login.toString());
     }
 
     @Test

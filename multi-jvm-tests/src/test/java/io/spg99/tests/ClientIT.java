@@ -197,6 +197,9 @@ class ClientIT {
             if (form.equals("json") && !call.startsWith("psql") && !call.startsWith("events")) {
                 new ObjectMapper().readTree(outcome.out());
             }
+            if (call.startsWith("tenant create") || call.startsWith("tenant rotate")) {
+                assertFalse(outcome.toString().contains("postgres://"), command + " printed a DSN");
+            }
             if (call.startsWith("key create")) {
                 key = new ObjectMapper()
                         .readTree(pipe("./spg99 key list -o json").out()).findParents("name").stream()
@@ -295,6 +298,14 @@ class ClientIT {
                 home.resolve("state.yaml"), "tenants: {applied: {databases: {one: {size: L1, min_profile: L1}}}}");
         assertTrue(pipe("./spg99 apply -f state.yaml").out().contains("size L2 -> L1"));
         assertEquals("", pipe("./spg99 apply -f state.yaml").out());
+        assertEquals(0, pipe("./spg99 db scale applied/one L3 --wait").exitCode());
+        assertTrue(pipe("./spg99 apply -f state.yaml").out().contains("size L3 -> L1"));
+        assertEquals(
+                "L1",
+                new ObjectMapper()
+                        .readTree(pipe("./spg99 db show applied/one -o json").out())
+                        .path("current_profile")
+                        .asText());
         JsonNode databases = new ObjectMapper()
                 .readTree(pipe("./spg99 db list applied -o json").out());
         assertEquals(

@@ -1,0 +1,75 @@
+package io.spg99.client;
+
+import io.spg99.client.Change.Kind;
+import java.util.List;
+
+/**
+ * Finds, before {@code spg99 apply} changes anything, what the server would refuse because of the key, the plan or open
+ * connections. A check is left out if the server does not tell what it needs.
+ */
+final class Preflight {
+
+    private Preflight() {}
+
+    /** @throws Failure naming the first change that would be refused */
+    static void check(Api api, List<Change> changes) {
+        if (changes.isEmpty()) {
+            return;
+        }
+        api.find("/v2/keys/current").ifPresent(key -> changes.forEach(change -> checkRights(api, key, change)));
+        checkPlan(api, changes);
+        changes.stream()
+                .filter(change -> change.kind() == Kind.DELETE_DATABASE)
+                .forEach(change -> checkUnused(api, change));
+    }
+
+    private static void checkRights(Api api, Json key, Change change) {
+        if (change.kind() == Kind.CREATE_TENANT && key.get("scope").text().equals("tenant")) {
+            throw api.forbidden("this API key is only for tenant '%s'"
+                            .formatted(key.get("tenant").text()))
+                    .about(change.title());
+        }
+        if (!key.get("permissions").items().contains(Json.of(change.kind().permission))) {
+            throw api.forbidden("this API key may not do that: use one with " + change.kind().permission)
+                    .about(change.title());
+        }
+    }
+
+    private static void checkPlan(Api api, List<Change> changes) {
+        long tenants = count(changes, Kind.CREATE_TENANT);
+        long databases = count(changes, Kind.CREATE_DATABASE);
+        if (tenants + databases == 0) {
+            return;
+        }
+        // A key for one tenant is not told the plan.
+        Json usage = api.find("/v2/account/usage?limit=1").orElse(Json.NULL);
+        if (usage.get("limits").isObject()) {
+            checkRoom(api, usage, "tenants", "/v2/tenants", tenants);
+            checkRoom(api, usage, "databases", "/v2/dbs", databases);
+        }
+    }
+
+    /** What is being deleted, or is about to be, still counts: a deletion takes time. */
+    private static void checkRoom(Api api, Json usage, String what, String list, long added) {
+        long limit = (long) usage.get("limits").get(what).number();
+        long existing = (long) api.get(list + "?limit=1").get("total").number();
+        if (added > 0 && existing + added > limit) {
+            throw Failure.failed(
+                    "the plan %s limits %s to %d, and the file would make them %d: delete some, or change the plan"
+                            .formatted(usage.get("plan").text(), what, limit, existing + added));
+        }
+    }
+
+    private static long count(List<Change> changes, Kind kind) {
+        return changes.stream().filter(change -> change.kind() == kind).count();
+    }
+
+    private static void checkUnused(Api api, Change change) {
+        Json connections = api.find(change.path()).orElse(Json.NULL).get("active_connections");
+        if (connections.number() > 0) {
+            throw Failure.failed("the database has %s active connections: close them, or use 'spg99 db delete --force'"
+                            .formatted(connections.text()))
+                    .about(change.title());
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.spg99.client;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Rewrites the API's error messages for users of the command line. The API advises its callers with routes, query
+ * parameters and fields; a user needs the names that were typed, commands and options.
+ */
+final class Refusals {
+
+    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(\\w+)\"|\"(to)\"");
+    private static final Pattern SETTING =
+            Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode)\\b");
+    private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");
+    private static final Pattern ROUTE_ADVICE = Pattern.compile("[:;] (?:GET|POST|PUT|PATCH|DELETE) .*");
+
+    /** The options that fill a field of another name. */
+    private static final Map<String, List<String>> OPTIONS = Map.of(
+            "expires_at", List.of("--expires", "--valid"),
+            "permissions", List.of("--can"),
+            "search", List.of("--grep"));
+
+    private Refusals() {}
+
+    /** Returns the message of a request that was refused, in the terms of {@code command}. */
+    static String reworded(Command command, String message) {
+        String text = message.replace("GET /v2/health says", "'spg99 status' says")
+                .replace("GET /v2/tenants lists", "'spg99 tenant list' lists")
+                .replaceFirst("GET /v2/tenants/([\\w$]+)/dbs/([\\w$]+) tells", "'spg99 db show $1/$2' tells")
+                .replace("must be an array of words", "takes words")
+                .replace("nothing at this path", "nothing of that name")
+                .replace("use scope account", "leave out --tenant");
+        text = ROUTE_ADVICE.matcher(text).replaceFirst("");
+        text = FLAG.matcher(text)
+                .replaceAll(flag -> command.find("--" + flag.group(1)).isPresent()
+                        ? "--" + flag.group(1)
+                        : "'spg99 db delete --force'");
+        text = FIELD.matcher(text)
+                .replaceAll(field -> Matcher.quoteReplacement(
+                        option(command, field.group(1) == null ? field.group(2) : field.group(1))));
+        return SETTING.matcher(text).replaceAll(setting -> option(command, setting.group()));
+    }
+
+    /** Returns the option of {@code command} that fills a field, or else a name for the field. */
+    private static String option(Command command, String field) {
+        return OPTIONS.getOrDefault(field, List.of("--" + field.replace('_', '-'))).stream()
+                .filter(option -> command.find(option).isPresent())
+                .findFirst()
+                .orElse(field.equals("name") ? "the name" : field);
+    }
+
+    /** Returns the message of a 404, with the name that was asked for in {@code path}. */
+    static String notFound(String path, String message) {
+        List<String> parts = Pattern.compile("/")
+                .splitAsStream(path.replaceAll("\\?.*", ""))
+                .map(part -> URLDecoder.decode(part, StandardCharsets.UTF_8))
+                .toList();
+        if (message.startsWith("there is no such tenant") && parts.size() > 3) {
+            return "there is no tenant '%s': 'spg99 tenant list' lists the tenants".formatted(parts.get(3));
+        }
+        if (message.startsWith("there is no such database") && parts.size() > 5) {
+            return "there is no database '%s/%s': 'spg99 db list %s' lists the tenant's databases"
+                    .formatted(parts.get(3), parts.get(5), parts.get(3));
+        }
+        if (message.startsWith("there is no such API key") && parts.size() > 3) {
+            return "there is no API key with the ID '%s': 'spg99 key list' lists the IDs".formatted(parts.get(3));
+        }
+        if (message.startsWith("this query is not running") && parts.size() > 7) {
+            return "query '%s' is not running: 'spg99 queries %s/%s --running' lists those that are"
+                    .formatted(parts.get(7), parts.get(3), parts.get(5));
+        }
+        return message;
+    }
+}

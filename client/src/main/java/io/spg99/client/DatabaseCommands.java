@@ -159,13 +159,10 @@ final class DatabaseCommands {
         }
         String min = database.get("min_profile").text();
         String max = database.get("max_profile").text();
-        call.caller()
-                .say(
-                        (min.equals(max)
-                                ? "Autoscaling has no room: %s stays at %s. --min-profile and --max-profile set its limits."
-                                        .formatted(call.database(), min)
-                                : "Autoscaling keeps %s between %s and %s. --min-profile and --max-profile change that."
-                                        .formatted(call.database(), min, max)));
+        String range = min.equals(max)
+                ? "Autoscaling has no room: %s stays at %s.".formatted(call.database(), min)
+                : "Autoscaling keeps %s between %s and %s.".formatted(call.database(), min, max);
+        call.caller().say(range + " --min-profile and --max-profile change that.");
     }
 
     private static boolean hasProfile(Json database, String profile) {

@@ -40,7 +40,7 @@ final class SettingsChange {
         this.wantedSize = Optional.ofNullable(wanted.get("size")).map(Json::text);
         this.autoscale =
                 wanted.getOrDefault("autoscale", found.get("autoscale")).isTrue();
-        if (staysAutoscaled() && found.get("size").equals(wanted.get("size"))) {
+        if (staysAutoscaled() && wantedSize.equals(Optional.of(found.get("size").text()))) {
             // Sending it would undo what the autoscaler has done since.
             sent.remove("size");
         }

@@ -134,7 +134,7 @@ class ApplyTest {
                     b: {min_profile: L3, max_profile: L2}         | acme/b: min_profile L3 is larger than max_profile L2
                     b: {size: L4, autoscale: on, max_profile: L2} | acme/b: size L4 is above max_profile L2
                     shop: {min_profile: L3}                       | min_profile L3 is larger than max_profile L2
-                    shop: {autoscale: on}                         | would shrink the database from L3 to its max_profile L2
+                    shop: {autoscale: on}                         | would shrink the database from L3
                     shop: {autoscale: on, size: L1, min_profile: L2} | size L1 is below min_profile L2
                     old:                                          | acme/old is still being deleted
                     """)

@@ -143,7 +143,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | there is no such database in this tenant: GET …/dbs | \
+            db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | there is no such database: GET …/dbs | \
             there is no database 'acme/shp': 'spg99 db list acme' lists the tenant's databases
             db create acne/x | /v2/tenants/acne/dbs | 404 | there is no such tenant: GET /v2/tenants lists those | \
             there is no tenant 'acne': 'spg99 tenant list' lists the tenants

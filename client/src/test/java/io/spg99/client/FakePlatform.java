@@ -25,6 +25,11 @@ final class FakePlatform implements AutoCloseable {
 
     private static final String PASSWORD = "geheim";
 
+    private static final String DESCRIPTION = """
+            {"paths": {"/v2/tenants": {}, "/v2/tenants/{t}/dbs": {}, "/v2/tenants/{t}/dbs/{d}": {},
+              "/v2/tenants/{t}/dbs/{d}/queries/{q}/cancel": {}, "/v2/keys/{k}": {}}}
+            """;
+
     /** What a command has left. */
     record Outcome(int exitCode, String out, String err) {}
 
@@ -127,11 +132,7 @@ final class FakePlatform implements AutoCloseable {
                         ? page(tenants.keySet().stream()
                                 .map(name -> Json.object().with("name", name))
                                 .toList())
-                        : good(
-                                200,
-                                Json.parse(
-                                        "{\"paths\": {\"/v2/tenants\": {}, \"/v2/tenants/{t}/dbs/{d}\": {}, \"/v2/tenants/{t}/dbs\": {},"
-                                                + " \"/v2/keys/{k}\": {}, \"/v2/tenants/{t}/dbs/{d}/queries/{q}/cancel\": {}}}"));
+                        : new Api.Answer(200, DESCRIPTION);
             case "POST 3" -> {
                 tenants.put(Json.parse(body).get("name").text(), new LinkedHashMap<>());
                 yield good(

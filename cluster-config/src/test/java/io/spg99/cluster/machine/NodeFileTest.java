@@ -76,8 +76,11 @@ class NodeFileTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void givenAFileFromWindows_whenRead_thenItsValuesAreRight(String charset) throws IOException {
-        String text = "\uFEFFspg99.node.roles = [control]\r\nspg99.node.name = \"'Zo\u00EB'\"\r\n"
-                + "spg99.lifecycle.default-idle-timeout = never\r\n";
+        String text = """
+                \uFEFFspg99.node.roles = [control]\r
+                spg99.node.name = "'Zo\u00EB'"\r
+                spg99.lifecycle.default-idle-timeout = never\r
+                """;
         NodeFile file =
                 NodeFile.read(Files.writeString(directory.resolve("node.conf"), text, Charset.forName(charset)));
         assertEquals("'Zo\u00EB'", file.name());

@@ -73,8 +73,9 @@ public final class BrowserLogins {
         return sql.transaction(connection -> {
             try (PreparedStatement clean =
                             connection.prepareStatement("DELETE FROM catalog.ended_session WHERE expires_at < ?");
-                    PreparedStatement insert = connection.prepareStatement(
-                            "INSERT INTO catalog.ended_session (id, expires_at) VALUES (?, ?) ON CONFLICT DO NOTHING")) {
+                    PreparedStatement insert =
+                            connection.prepareStatement("INSERT INTO catalog.ended_session (id, expires_at)"
+                                    + " VALUES (?, ?) ON CONFLICT DO NOTHING")) {
                 clean.setTimestamp(1, Timestamp.from(clock.instant()));
                 clean.executeUpdate();
                 insert.setString(1, session.id());

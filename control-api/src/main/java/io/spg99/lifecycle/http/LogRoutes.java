@@ -171,7 +171,7 @@ final class LogRoutes {
     /**
      * Sends the log as a file, a line each but for messages that have several.
      *
-     * @param newest the last line at the time of the request; a slow reader gets no later ones, as its key may have ended
+     * @param newest the last line at the time of the request; the reader's key may have ended before later ones
      */
     private HttpResponse file(Position begin, long newest) {
         String name = begin.database().tenant().name() + "-"

@@ -27,9 +27,9 @@ class EventStreamsTest {
     private static final int HANG_SECONDS = 60;
 
     private static final String ROOT = "spg99_bootstrap";
-    private static final AtomicReference<Instant> NOW = new AtomicReference<>(Instant.now());
-    private static final ApiServices SERVICES =
-            TestServices.with(ROOT, TreeMap::new, ((InstantSource) NOW::get).withZone(ZoneOffset.UTC));
+    private static final AtomicReference<Duration> SKIPPED = new AtomicReference<>(Duration.ZERO);
+    private static final InstantSource TIME = () -> Instant.now().plus(SKIPPED.get());
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new, TIME.withZone(ZoneOffset.UTC));
     private static final TestApi READ = TestApi.serve(SERVICES, ROOT);
     private static final TestApi OTHER = TestApi.serve(SERVICES, ROOT);
 
@@ -93,11 +93,11 @@ class EventStreamsTest {
         TestApi.Answer orphan = OTHER.post("/v2/keys", "{\"name\":\"orphan\",\"tenant\":\"goes\"}");
         List<Stream<String>> streams = new ArrayList<>(openBoth("stays", revoked));
         streams.addAll(openBoth("goes", orphan));
-        Instant soon = NOW.get().plus(Duration.ofDays(1));
+        Instant soon = TIME.instant().plus(Duration.ofDays(1));
         streams.addAll(
                 openBoth("stays", OTHER.post("/v2/keys", "{\"name\":\"brief\",\"expires_at\":\"" + soon + "\"}")));
 
-        NOW.set(soon);
+        SKIPPED.set(Duration.ofDays(2));
         assertEquals(200, OTHER.delete("/v2/keys/" + revoked.text("id")).status());
         // Its database stays in the state "deleting" here, and so does the tenant.
         assertEquals(202, OTHER.delete("/v2/tenants/goes?cascade=true").status());

@@ -20,36 +20,38 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 /** Streams are read from one node while another node, which shares only the catalog, ends their keys and sessions. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EventStreamsTest {
 
     private static final int HANG_SECONDS = 60;
 
     private static final String ROOT = "spg99_bootstrap";
-    private static final AtomicReference<Duration> SKIPPED = new AtomicReference<>(Duration.ZERO);
-    private static final InstantSource TIME = () -> Instant.now().plus(SKIPPED.get());
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new, TIME.withZone(ZoneOffset.UTC));
-    private static final TestApi READ = TestApi.serve(SERVICES, ROOT);
-    private static final TestApi OTHER = TestApi.serve(SERVICES, ROOT);
+    private final AtomicReference<Duration> skipped = new AtomicReference<>(Duration.ZERO);
+    private final InstantSource time = () -> Instant.now().plus(skipped.get());
+    private final ApiServices services = TestServices.with(ROOT, TreeMap::new, time.withZone(ZoneOffset.UTC));
+    private final TestApi read = TestApi.serve(services, ROOT);
+    private final TestApi other = TestApi.serve(services, ROOT);
 
     @AfterAll
-    static void stop() {
-        READ.close();
-        OTHER.close();
-        SERVICES.catalog().close();
+    void stop() {
+        read.close();
+        other.close();
+        services.catalog().close();
     }
 
     /** Returns the id of the new tenant's database. */
-    private static String tenant(String name) {
-        OTHER.send("PUT", "/v2/tenants/" + name, "");
-        return OTHER.send("PUT", "/v2/tenants/" + name + "/dbs/app", "{}").text("id");
+    private String tenant(String name) {
+        other.send("PUT", "/v2/tenants/" + name, "");
+        return other.send("PUT", "/v2/tenants/" + name + "/dbs/app", "{}").text("id");
     }
 
-    private static Stream<String> open(String path, String header, String value) {
-        HttpResponse<Stream<String>> response = READ.client()
+    private Stream<String> open(String path, String header, String value) {
+        HttpResponse<Stream<String>> response = read.client()
                 .sendAsync(
-                        HttpRequest.newBuilder(READ.uri(path))
+                        HttpRequest.newBuilder(read.uri(path))
                                 .header(header, value)
                                 .build(),
                         HttpResponse.BodyHandlers.ofLines())
@@ -62,11 +64,11 @@ class EventStreamsTest {
         return "/v2/tenants/" + tenant + "/dbs/app/logs?follow=true";
     }
 
-    private static List<Stream<String>> openBoth(String tenant, String header, String value) {
+    private List<Stream<String>> openBoth(String tenant, String header, String value) {
         return List.of(open("/v2/events", header, value), open(logs(tenant), header, value));
     }
 
-    private static List<Stream<String>> openBoth(String tenant, TestApi.Answer key) {
+    private List<Stream<String>> openBoth(String tenant, TestApi.Answer key) {
         return openBoth(tenant, "Authorization", "Bearer " + key.text("secret"));
     }
 
@@ -76,9 +78,9 @@ class EventStreamsTest {
         }
     }
 
-    private static void assertGoesOn(Stream<String> logs, String databaseId) {
+    private void assertGoesOn(Stream<String> logs, String databaseId) {
         LogLine line = new LogLine(Instant.now(), "ERROR", "", 7, "afterwards");
-        SERVICES.catalog().databases().logged(databaseId, List.of(line));
+        services.catalog().databases().logged(databaseId, List.of(line));
         try (logs) {
             assertTrue(logs.anyMatch(text -> text.contains("afterwards")));
         }
@@ -89,21 +91,21 @@ class EventStreamsTest {
         String database = tenant("stays");
         tenant("goes");
         Stream<String> bystander = open(logs("stays"), "Authorization", "Bearer " + ROOT);
-        TestApi.Answer revoked = OTHER.post("/v2/keys", "{\"name\":\"revoked\"}");
-        TestApi.Answer orphan = OTHER.post("/v2/keys", "{\"name\":\"orphan\",\"tenant\":\"goes\"}");
+        TestApi.Answer revoked = other.post("/v2/keys", "{\"name\":\"revoked\"}");
+        TestApi.Answer orphan = other.post("/v2/keys", "{\"name\":\"orphan\",\"tenant\":\"goes\"}");
         List<Stream<String>> streams = new ArrayList<>(openBoth("stays", revoked));
         streams.addAll(openBoth("goes", orphan));
-        Instant soon = TIME.instant().plus(Duration.ofDays(1));
+        Instant soon = time.instant().plus(Duration.ofDays(1));
         streams.addAll(
-                openBoth("stays", OTHER.post("/v2/keys", "{\"name\":\"brief\",\"expires_at\":\"" + soon + "\"}")));
+                openBoth("stays", other.post("/v2/keys", "{\"name\":\"brief\",\"expires_at\":\"" + soon + "\"}")));
 
-        SKIPPED.set(Duration.ofDays(2));
-        assertEquals(200, OTHER.delete("/v2/keys/" + revoked.text("id")).status());
+        skipped.set(Duration.ofDays(2));
+        assertEquals(200, other.delete("/v2/keys/" + revoked.text("id")).status());
         // Its database stays in the state "deleting" here, and so does the tenant.
-        assertEquals(202, OTHER.delete("/v2/tenants/goes?cascade=true").status());
+        assertEquals(202, other.delete("/v2/tenants/goes?cascade=true").status());
 
         assertEnd(streams);
-        assertEquals(401, READ.with(orphan.text("secret")).get("/v2/events").status());
+        assertEquals(401, read.with(orphan.text("secret")).get("/v2/events").status());
         assertGoesOn(bystander, database);
     }
 
@@ -119,8 +121,8 @@ class EventStreamsTest {
         return "spg99_session_" + node.port().number() + "=" + session;
     }
 
-    private static String login() {
-        String cookie = browser(OTHER, "POST", "/console/session", "{\"key\":\"" + ROOT + "\"}", "none")
+    private String login() {
+        String cookie = browser(other, "POST", "/console/session", "{\"key\":\"" + ROOT + "\"}", "none")
                 .header("Set-Cookie");
         return cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'));
     }
@@ -129,20 +131,20 @@ class EventStreamsTest {
     void givenTwoSessionsOfAKey_whenOneLogsOut_thenOnlyItsStreamsAndItsCookieEnd() throws Exception {
         String database = tenant("browsed");
         String session = login();
-        Stream<String> bystander = open(logs("browsed"), "Cookie", cookie(READ, login()));
-        List<Stream<String>> streams = openBoth("browsed", "Cookie", cookie(READ, session));
+        Stream<String> bystander = open(logs("browsed"), "Cookie", cookie(read, login()));
+        List<Stream<String>> streams = openBoth("browsed", "Cookie", cookie(read, session));
 
         assertEquals(
-                204, browser(OTHER, "DELETE", "/console/session", "", session).status());
+                204, browser(other, "DELETE", "/console/session", "", session).status());
 
         assertEnd(streams);
-        assertEquals(401, browser(READ, "GET", "/v2/keys/current", "", session).status());
+        assertEquals(401, browser(read, "GET", "/v2/keys/current", "", session).status());
         assertGoesOn(bystander, database);
     }
 
     @Test
     void givenCharactersThatCommandATerminal_whenAnAnswerRepeatsThem_thenTheyAreEscaped() {
-        TestApi.Answer refused = READ.post("/v2/keys", "{\"a\\u009b\\u202e\\u001b\": 1}");
+        TestApi.Answer refused = read.post("/v2/keys", "{\"a\\u009b\\u202e\\u001b\": 1}");
         assertEquals("a\u009b\u202e\u001b", refused.json().at("/details/field").asText());
         assertFalse(refused.body().chars().anyMatch(c -> c < ' ' || c > '~'), refused.body());
     }

@@ -52,7 +52,8 @@ record DesiredState(List<Tenant> tenants) {
     private record Entry(String name, Node content, int line) {}
 
     static DesiredState parse(byte[] file) {
-        String text = spaced(TextInput.decode(file));
+        // Text from a web page has no-break spaces, which YAML does not take for space. No value here has one.
+        String text = spaced(TextInput.decode(file).replace('\u00A0', ' '));
         Node root;
         try {
             root = new Yaml().compose(new StringReader(text));

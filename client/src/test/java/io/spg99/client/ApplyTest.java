@@ -180,6 +180,7 @@ class ApplyTest {
                 "tenants:\n\ta:\n\t\tdatabases:\n\t\t\tb:\n\t\t\t\tsize:\tL2\n",
                 "tenants:\n-\tname: a\n\tdatabases:\n\t-\tname: b\n\t\tsize: 'l2' # small\n",
                 "{\n\t\"tenants\": [\n  {\"name\": \"a\", \"databases\": [{\"name\": \"b\", \"size\": \"L2\"}]}]}",
+                "tenants:\u00A0{a: {databases: {b: {size:\u00A0L2}}}}\r",
                 "---\n# ours\ntenants: {a: {databases: {b: {size: L2, idle_timeout: }}}}\n...\n"
             })
     void aFileIsReadAsPeopleTypeIt(String file) {

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigValue;
 import io.spg99.cluster.input.TextFile;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -84,22 +84,20 @@ final class SettingsSyntax {
 
     /** Returns why a value is probably not what was meant. Whatever stands in double quotes is taken as meant. */
     Optional<String> mistake(ConfigValue value) {
-        String line = line(value.origin().lineNumber());
-        return switch (value.unwrapped()) {
-            case String word -> mistake(word, line);
-            case List<?> words ->
-                words.stream()
-                        .flatMap(word -> mistake(String.valueOf(word), line).stream())
-                        .findFirst();
-            case null, default -> Optional.empty();
-        };
+        if (value instanceof ConfigList list) {
+            return list.stream().flatMap(item -> mistake(item).stream()).findFirst();
+        }
+        return value.unwrapped() instanceof String word
+                ? mistake(word, line(value.origin().lineNumber()))
+                : Optional.empty();
     }
 
     private static Optional<String> mistake(String word, String line) {
         if (word.indexOf('\uFFFD') >= 0) {
             return Optional.of("has bytes that are not UTF-8: save the file as UTF-8");
         }
-        if (line.contains('"' + word + '"')) {
+        // A value that is not in its line as it stands has escapes or comes from the environment.
+        if (!line.contains(word) || line.contains('"' + word + '"')) {
             return Optional.empty();
         }
         if (QUOTED.matcher(word).matches()) {

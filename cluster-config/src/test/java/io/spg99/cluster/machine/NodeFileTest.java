@@ -79,6 +79,7 @@ class NodeFileTest {
         String text = """
                 \uFEFFspg99.node.roles = [control]\r
                 spg99.node.name = "'Zo\u00EB'"\r
+                spg99.catalog.password = "a\\"b;"\r
                 spg99.lifecycle.default-idle-timeout = never\r
                 """;
         NodeFile file =

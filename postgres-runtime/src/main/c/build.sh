@@ -1,5 +1,6 @@
 #!/bin/sh
 # Builds each C file of a module: sh build.sh <source directory> <output directory>
+# The C files in a directory that has the name of such a file are linked with it.
 #
 # It builds for this machine, and for the other architecture if there is a cross compiler. Without a C compiler it says
 # what is lost and succeeds, because SPG99 runs without the libraries. A compile error fails the build.
@@ -18,7 +19,10 @@ describe() {
     libraries=
     case $1 in
         spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
-        spg99_owner) loss="owners of databases have no event triggers, and their roles no logins" ;;
+        spg99_owner)
+            options="$options -D_GNU_SOURCE"
+            loss="owners of databases have no event triggers, and their roles no logins"
+            ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
         spg99_session)
             options="-std=gnu11 -fPIC -shared -fvisibility=hidden"
@@ -50,14 +54,24 @@ find_compiler() {
     done
 }
 
+# compile <compiler> <source> <output>: uses what describe has set.
+compile() {
+    compiler=$1
+    parts=${2%.c}
+    set -- -o "$3" "$2"
+    [ ! -d "$parts" ] || set -- "$@" "$parts"/*.c
+    # shellcheck disable=SC2086 # options are words
+    "$compiler" -O2 -Wall -Wextra -Werror $options -I "$here" "$@" $libraries
+}
+
 # build_all <directory> <compiler, or nothing> <why there is no compiler>
 build_all() {
     for source in "$sources"/*.c; do
         name=$(basename "$source" .c)
         target=$1/$name.so
         describe "$name"
-        # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
-        if [ "$target" -nt "$source" ] && [ "$target" -nt "$here/spg99_postgres.h" ] && [ "$target" -nt "$0" ]; then
+        if [ -f "$target" ] &&
+            [ -z "$(find "$sources/$name"* "$here/spg99_postgres.h" "$0" -newer "$target")" ]; then
             continue
         fi
         if [ -z "$2" ]; then
@@ -66,8 +80,7 @@ build_all() {
         fi
         mkdir -p "$1"
         # The file gets its name only when it is complete, so that an interrupted build is repeated.
-        # shellcheck disable=SC2086 # options are words
-        if ! "$2" -O2 -Wall -Wextra -Werror $options -I "$here" -o "$target.new" "$source" $libraries; then
+        if ! compile "$2" "$source" "$target.new"; then
             rm -f "$target.new"
             echo "$name: $2 failed on $source" >&2
             exit 1

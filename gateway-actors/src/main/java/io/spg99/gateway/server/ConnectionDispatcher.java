@@ -37,6 +37,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private final WaitQueue waiting;
     private final ConnectionOpener opener;
+    private final ConnectionLimits limits;
     private final SlowStart slowStart;
     private final ListenRestore listenRestore;
 
@@ -57,6 +58,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         this.freeze = freeze;
         waiting = new WaitQueue(context);
         opener = new ConnectionOpener(context, database, siblings, connections, waiting, this);
+        limits = new ConnectionLimits(context.loop(), siblings, connections, waiting, opener, this::enqueue);
         slowStart = new SlowStart(context.loop(), this::serve);
         listenRestore = new ListenRestore(sessions, siblings, this::serve);
     }
@@ -85,6 +87,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     }
 
     void withdraw(PooledSession session) {
+        limits.forget(session);
         waiting.remove(session);
     }
 
@@ -190,6 +193,10 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         }
     }
 
+    void closeIdleConnections() {
+        connections.dropIdle();
+    }
+
     private static void serveLater(ServerPool other) {
         other.loop().execute(other.dispatcher()::serve);
     }
@@ -207,6 +214,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         if (owner == null) {
             giveBack(server);
         } else {
+            limits.forget(owner);
             owner.assign(server);
         }
     }
@@ -221,12 +229,17 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             serve();
         } else if (RETRIED.contains(error.sqlState())) {
             requestLeaseAgain(server, error.sqlState() + " " + error.message());
+        } else if (ConnectionLimits.isReached(error)) {
+            PooledSession owner = server.owner();
+            if (owner == null || sessions.contains(owner)) {
+                limits.onRefused(owner, error);
+            }
         } else if (error.sqlState().equals(TOO_MANY_CONNECTIONS)) {
             opener.serverFull(error);
             requeueOwner(server);
         } else {
             PooledSession owner = server.owner();
-            List<PooledSession> refused = owner != null ? List.of(owner) : waiting.snapshot();
+            List<PooledSession> refused = owner != null ? List.of(owner) : waiting.sharing();
             refused.forEach(session -> session.fail(error));
         }
     }

@@ -181,6 +181,10 @@ final class ConnectionOpener {
                 "database {}: the server has no room for another connection, {}",
                 context.databaseId(),
                 error.message());
+        backOff(error);
+    }
+
+    void backOff(SqlError error) {
         noRoom = error;
         noConnectsBeforeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     }
@@ -189,7 +193,7 @@ final class ConnectionOpener {
         noRoom = null;
     }
 
-    private boolean backingOff() {
+    boolean backingOff() {
         return System.nanoTime() - noConnectsBeforeNanos < 0;
     }
 

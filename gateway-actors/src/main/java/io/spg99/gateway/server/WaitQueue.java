@@ -70,6 +70,11 @@ final class WaitQueue {
         return List.copyOf(waiting);
     }
 
+    /** The sessions that wait for a shared connection, and not for one of their own. */
+    List<PooledSession> sharing() {
+        return waiting.stream().filter(session -> !session.status().dedicated()).toList();
+    }
+
     /** Whether a sleeping database must wake for any of these sessions. */
     boolean wakesDatabase() {
         return waiting.stream().anyMatch(session -> session.status().wakesDatabase());

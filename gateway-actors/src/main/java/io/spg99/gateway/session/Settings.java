@@ -31,6 +31,9 @@ public final class Settings {
 
     private static final String ROLE = "role";
 
+    /** The owner may set and reset these, but a role that it has switched to may not. */
+    private static final Set<String> OF_THE_OWNER = Set.of("session_replication_role", "log_min_duration_statement");
+
     /** Value of a parameter that no module has defined and that was set once: it reads '', and is not absent. */
     static final String EMPTIED = "\0";
 
@@ -126,7 +129,12 @@ public final class Settings {
         List<Change> changes = new ArrayList<>();
         String role = wanted.values.get(ROLE);
         boolean roleChanges = !java.util.Objects.equals(values.get(ROLE), role);
-        if (roleChanges && values.containsKey(ROLE)) {
+        boolean asOwner = OF_THE_OWNER.stream()
+                .anyMatch(name -> !java.util.Objects.equals(values.get(name), wanted.values.get(name)));
+        if (asOwner) {
+            // A reset would not do, because the default may be another role, too.
+            changes.add(change(ROLE, literal("none")));
+        } else if (roleChanges && values.containsKey(ROLE)) {
             changes.add(change(ROLE, "NULL"));
         }
         List<String> forgotten = new ArrayList<>();
@@ -148,8 +156,8 @@ public final class Settings {
                 changes.add(value.equals(EMPTIED) ? emptied(name) : change(name, literal(value)));
             }
         });
-        if (roleChanges && role != null) {
-            changes.add(change(ROLE, literal(role)));
+        if (asOwner || (roleChanges && role != null)) {
+            changes.add(change(ROLE, role == null ? "NULL" : literal(role)));
         }
         return changes;
     }

@@ -39,6 +39,8 @@ import org.postgresql.PGConnection;
 @ExtendWith(SharedPostgres.class)
 class PoolingTest {
 
+    private static final String SESSION_MODE = "-c spg99.pool_mode=session";
+
     private static TestPostgres postgres;
     private static GatewayFixture usual;
     /** The usual one, unless the test has started its own. */
@@ -199,11 +201,77 @@ class PoolingTest {
     }
 
     @Test
-    void givenServerWithoutRoom_thenClientsWaitForIt_andAreToldWhatItSaysIfNoneComes() throws Exception {
-        useGatewayWithShortCheckoutTimeout();
+    void givenServerWithoutRoom_thenClientsWaitForIt() throws Exception {
+        SQLException full = assertThrows(SQLException.class, () -> {
+            while (true) {
+                open.add(postgres.admin());
+            }
+        });
+        assertEquals("53300", full.getSQLState());
+        List<Connection> others = List.copyOf(open);
+        Future<Connection> waiting = clients.submit(() -> connect());
+        assertStillWaits(waiting);
+        for (Connection other : others) {
+            other.close();
+        }
+        assertEquals("1", query(waiting.get(30, TimeUnit.SECONDS), "SELECT 1"));
+    }
+
+    @Test
+    void givenARoleAtItsLimit_whenASessionOfItsOwnLogsIn_thenItGetsPostgresError() throws Exception {
+        limit(5);
+        postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT 1");
+        try {
+            Connection first = connectWith("options", SESSION_MODE);
+            SQLException error = assertThrows(SQLException.class, () -> connectWith("options", SESSION_MODE));
+            assertEquals("53300", error.getSQLState());
+            assertTrue(error.toString().contains("too many connections for role"), error.toString());
+            first.close();
+            assertEquals("1", query(connectWith("options", SESSION_MODE), "SELECT 1"));
+        } finally {
+            postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
+        }
+    }
+
+    @Test
+    void givenADatabaseAtItsLimitByIdleConnections_whenASessionOfItsOwnLogsIn_thenTheyAreClosed() throws Exception {
+        limit(5);
+        assertEquals("1", query(connect(), "SELECT 1"));
+        postgres.admin("ALTER DATABASE " + TestPostgres.DATABASE + " CONNECTION LIMIT 1");
+        try {
+            assertEquals("1", query(connectWith("options", SESSION_MODE), "SELECT 1"));
+        } finally {
+            postgres.admin("ALTER DATABASE " + TestPostgres.DATABASE + " CONNECTION LIMIT -1");
+        }
+    }
+
+    @Test
+    void givenAParameterThatOnlyTheOwnerMaySet_whenClientsHaveAnotherRole_thenEachKeepsItsOwnValue() throws Exception {
+        postgres.admin("GRANT SET ON PARAMETER session_replication_role TO " + TestPostgres.USER);
+        postgres.admin("CREATE ROLE lesser ROLE " + TestPostgres.USER);
+        try {
+            Connection loads = connectWith("options", "-c session_replication_role=replica");
+            Connection other = connect();
+            execute(loads, "SET ROLE lesser");
+            execute(other, "SET ROLE lesser");
+            String state = "SELECT current_user || ' ' || current_setting('session_replication_role')";
+            assertEquals("lesser replica", query(loads, state));
+            assertEquals("lesser origin", query(other, state));
+            assertEquals("lesser replica", query(loads, state));
+            assertEquals(TestPostgres.USER + " origin", query(connect(), state));
+        } finally {
+            postgres.admin("DROP ROLE lesser");
+            postgres.admin("REVOKE SET ON PARAMETER session_replication_role FROM " + TestPostgres.USER);
+        }
+    }
+
+    @Test
+    void givenARoleAtItsLimit_thenPooledClientsWaitBriefly_andGetPostgresError() throws Exception {
         postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT 0");
         try {
+            double timeouts = metric("spg99_pool_checkout_timeouts_total");
             SQLException error = assertThrows(SQLException.class, this::connect);
+            assertEquals(timeouts, metric("spg99_pool_checkout_timeouts_total"));
             assertEquals("53300", error.getSQLState());
             assertTrue(error.toString().contains("too many connections for role"), error.toString());
             Future<Connection> waiting = clients.submit(() -> connect());

@@ -30,10 +30,12 @@ _Static_assert(sizeof(void *) == 8, "64-bit only");
 #define XLOG_BLCKSZ 8192
 #define RELSEG_SIZE 131072
 #define MAXPGPATH 1024
+#define NAMEDATALEN 64
 
 typedef uint32_t Oid;
 typedef uint32_t LocalTransactionId;
 typedef uintptr_t Datum;
+typedef struct varlena text;
 
 typedef struct
 {
@@ -88,6 +90,8 @@ typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
     PGDLLEXPORT Datum name(FunctionCallInfo call)
 
 extern PGDLLEXPORT void _PG_init(void);
+extern void load_file(const char *file, bool restricted);
+extern struct varlena *pg_detoast_datum(struct varlena *datum);
 
 /*** utils/elog.h ***/
 
@@ -96,6 +100,16 @@ extern PGDLLEXPORT void _PG_init(void);
 #define WARNING 19
 #define ERROR 21
 #define FATAL 22
+
+#define ERRCODE_CONNECTION_EXCEPTION 512            /* 08000 */
+#define ERRCODE_READ_ONLY_SQL_TRANSACTION 100663618 /* 25006 */
+#define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
+#define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
+#define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
+#define ERRCODE_PROGRAM_LIMIT_EXCEEDED 261          /* 54000 */
+#define ERRCODE_CANT_CHANGE_RUNTIME_PARAM 33685829  /* 55P02 */
+#define ERRCODE_LOCK_NOT_AVAILABLE 50463045         /* 55P03 */
+#define ERRCODE_OPERATOR_INTERVENTION 453           /* 57000 */
 
 #define ERRCODE_ACTIVE_SQL_TRANSACTION 16777538 /* 25001 */
 #define ERRCODE_INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
@@ -116,6 +130,11 @@ typedef struct
     const char *context_domain;
     int sqlerrcode;
     char *message;
+    char *detail;
+    char *detail_log;
+    char *hint;
+    char skipped[16];
+    const char *message_id;
     MORE_FIELDS
 } ErrorData;
 
@@ -151,6 +170,11 @@ extern Oid MyDatabaseId;
 extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
 extern char my_exec_path[];
+extern char pkglib_path[];
+extern volatile int QueryCancelPending;
+extern volatile int ProcDiePending;
+extern Oid GetUserId(void);
+extern Oid GetSessionUserId(void);
 extern bool superuser(void);
 extern void GetUserIdAndSecContext(Oid *user, int *context);
 extern void SetUserIdAndSecContext(Oid user, int context);
@@ -162,14 +186,20 @@ extern void get_share_path(const char *program, char *path);
 /*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
 
 ENUM_TYPE(NodeTag);
+#define T_AlterTableStmt 144
+#define T_GrantRoleStmt 152
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
 #define T_CreateEventTrigStmt 179
 #define T_CreateRoleStmt 182
 #define T_AlterRoleStmt 183
 #define T_AlterRoleSetStmt 184
-#define T_DropRoleStmt 185
+#define T_CommentStmt 196
+#define T_CreateFunctionStmt 205
+#define T_AlterFunctionStmt 207
 #define T_RenameStmt 212
+#define T_AlterObjectSchemaStmt 214
+#define T_AlterOwnerStmt 215
 #define T_ListenStmt 220
 #define T_UnlistenStmt 221
 #define T_TransactionStmt 222
@@ -208,11 +238,50 @@ typedef struct
     bool boolval;
 } Boolean;
 
+typedef struct
+{
+    NodeTag type;
+    char *sval;
+} String;
+
+extern void *copyObjectImpl(const void *node);
+extern List *lappend(List *list, void *element);
+
 /*** nodes/parsenodes.h, nodes/plannodes.h ***/
 
 ENUM_TYPE(ObjectType);
+#define OBJECT_AGGREGATE 1
+#define OBJECT_COLLATION 7
+#define OBJECT_CONVERSION 8
 #define OBJECT_DATABASE 9
+#define OBJECT_DOMAIN 12
+#define OBJECT_EVENT_TRIGGER 14
+#define OBJECT_EXTENSION 15
+#define OBJECT_FOREIGN_SERVER 17
+#define OBJECT_FUNCTION 19
+#define OBJECT_OPERATOR 25
+#define OBJECT_PROCEDURE 29
+#define OBJECT_PUBLICATION 30
 #define OBJECT_ROLE 33
+#define OBJECT_ROUTINE 34
+#define OBJECT_STATISTIC_EXT 39
+#define OBJECT_TSCONFIGURATION 45
+#define OBJECT_TSDICTIONARY 46
+#define OBJECT_TYPE 49
+
+ENUM_TYPE(AlterTableType);
+#define AT_ChangeOwner 27
+#define AT_EnableTrigAll 42
+#define AT_DisableTrigAll 43
+#define AT_EnableTrigUser 44
+#define AT_DisableTrigUser 45
+
+ENUM_TYPE(TransactionStmtKind);
+#define TRANS_STMT_COMMIT_PREPARED 8
+
+typedef uint64_t AclMode;
+#define ACL_CREATE 512
+#define ACL_SET 4096
 
 ENUM_TYPE(DiscardMode);
 #define DISCARD_ALL 0
@@ -220,8 +289,12 @@ ENUM_TYPE(DiscardMode);
 
 ENUM_TYPE(RoleStmtType);
 ENUM_TYPE(VariableSetKind);
+#define VAR_SET_VALUE 0
+#define VAR_SET_CURRENT 2
+#define VAR_RESET_ALL 5
 
 typedef struct RoleSpec RoleSpec;
+typedef struct TypeName TypeName;
 
 typedef struct
 {
@@ -273,8 +346,100 @@ typedef struct
 {
     NodeTag type;
     ObjectType renameType;
+    char skipped[32];
+    char *newname;
     MORE_FIELDS
 } RenameStmt;
+
+typedef struct
+{
+    char skipped[32];
+    bool inh;
+    MORE_FIELDS
+} RangeVar;
+
+typedef struct
+{
+    NodeTag type;
+    RangeVar *relation;
+    List *cmds;
+    MORE_FIELDS
+} AlterTableStmt;
+
+typedef struct
+{
+    NodeTag type;
+    AlterTableType subtype;
+    char skipped[16];
+    RoleSpec *newowner;
+    MORE_FIELDS
+} AlterTableCmd;
+
+typedef struct
+{
+    NodeTag type;
+    ObjectType objectType;
+    RangeVar *relation;
+    Node *object;
+    RoleSpec *newowner;
+} AlterOwnerStmt;
+
+typedef struct
+{
+    NodeTag type;
+    ObjectType objectType;
+    RangeVar *relation;
+    Node *object;
+    char *newschema;
+    MORE_FIELDS
+} AlterObjectSchemaStmt;
+
+typedef struct
+{
+    NodeTag type;
+    ObjectType objtype;
+    Node *object;
+    char *comment;
+} CommentStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *priv_name;
+    MORE_FIELDS
+} AccessPriv;
+
+typedef struct
+{
+    NodeTag type;
+    List *granted_roles;
+    List *grantee_roles;
+    bool is_grant;
+    List *opt;
+    RoleSpec *grantor;
+    MORE_FIELDS
+} GrantRoleStmt;
+
+typedef struct
+{
+    char skipped[32];
+    List *options;
+    MORE_FIELDS
+} CreateFunctionStmt;
+
+typedef struct
+{
+    char skipped[16];
+    List *actions;
+    MORE_FIELDS
+} AlterFunctionStmt;
+
+typedef struct
+{
+    NodeTag type;
+    TransactionStmtKind kind;
+    MORE_FIELDS
+} TransactionStmt;
 
 typedef struct
 {
@@ -358,6 +523,7 @@ typedef struct MemoryContextData
 
 extern MemoryContext TopMemoryContext;
 extern void pfree(void *pointer);
+extern char *pstrdup(const char *string);
 
 /*** utils/hsearch.h ***/
 
@@ -389,6 +555,7 @@ ENUM_TYPE(GucSource);
 #define PGC_S_DEFAULT 0
 #define PGC_S_GLOBAL 5
 #define PGC_S_DATABASE_USER 8
+#define PGC_S_CLIENT 9
 #define PGC_S_OVERRIDE 10
 #define PGC_S_SESSION 13
 
@@ -398,6 +565,7 @@ ENUM_TYPE(GucSource);
 #define GUC_SUPERUSER_ONLY 0x0400
 
 typedef struct guc_stack GucStack;
+typedef struct ArrayType ArrayType;
 
 struct config_generic
 {
@@ -408,11 +576,14 @@ struct config_generic
     int status;
     GucSource source;
     GucSource reset_source;
-    char skipped_2[20];
+    GucContext scontext;
+    GucContext reset_scontext;
+    Oid srole;
+    Oid reset_srole;
     GucStack *stack;
     void *extra;
     dlist_node nondef_link;
-    char skipped_3[40];
+    char skipped_2[40];
 };
 
 struct config_enum_entry
@@ -447,6 +618,9 @@ extern const char *GetConfigOption(const char *name, bool missing_ok, bool restr
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
 extern void guc_free(void *pointer);
+extern char *ExtractSetVariableArgs(VariableSetStmt *statement);
+extern ArrayType *GUCArrayAdd(ArrayType *array, const char *name, const char *value);
+extern ArrayType *GUCArrayDelete(ArrayType *array, const char *name);
 
 /*** access/xact.h ***/
 
@@ -457,6 +631,7 @@ ENUM_TYPE(XactEvent);
 #define XACT_EVENT_ABORT 2
 #define XACT_EVENT_PARALLEL_ABORT 3
 #define XACT_EVENT_PREPARE 4
+#define XACT_EVENT_PRE_COMMIT 5
 #define XACT_EVENT_PRE_PREPARE 7
 
 #define SYNCHRONOUS_COMMIT_OFF 0
@@ -468,9 +643,11 @@ ENUM_TYPE(XactEvent);
 typedef void (*XactCallback)(XactEvent event, void *argument);
 
 extern int synchronous_commit;
+extern bool XactReadOnly;
 extern void RegisterXactCallback(XactCallback callback, void *argument);
 extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
+extern bool IsInParallelMode(void);
 extern void CommandCounterIncrement(void);
 
 /*** access/xlog.h, catalog/pg_control.h ***/
@@ -485,6 +662,7 @@ typedef struct
 
 /* The end of the last record that this backend wrote. While the backend waits for the quorum, that is its commit. */
 extern XLogRecPtr XactLastRecEnd;
+extern bool RecoveryInProgress(void);
 
 /*** replication/syncrep.h, replication/walsender_private.h ***/
 
@@ -549,6 +727,10 @@ extern bool CountOtherDBBackends(Oid database, int *backends, int *prepared);
 
 /*** storage/ipc.h, storage/shmem.h, storage/lmgr.h, storage/bufmgr.h ***/
 
+#define NoLock 0
+#define AccessShareLock 1
+#define RowExclusiveLock 3
+#define ShareUpdateExclusiveLock 4
 #define AccessExclusiveLock 8
 
 typedef int LOCKMODE;
@@ -566,6 +748,10 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define DatabaseRelationId 1262
 #define Anum_pg_database_datdba 3
 #define EventTriggerRelationId 3466
+#define AuthIdRelationId 1260
+#define Anum_pg_authid_rolname 2
+#define Anum_pg_authid_rolcanlogin 7
+#define Anum_pg_authid_rolpassword 11
 
 #define F_NEXTVAL 1574
 #define F_CURRVAL 1575
@@ -573,11 +759,106 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_SET_CONFIG 2078
 #define F_LASTVAL 2559
 
+/*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
+
+#define RelationRelationId 1259
+#define ExtensionRelationId 3079
+#define NamespaceRelationId 2615
+#define ProcedureRelationId 1255
+#define Anum_pg_proc_proconfig 29
+#define TypeRelationId 1247
+
+/*** access/genam.h, access/htup_details.h, access/relation.h, access/table.h, catalog/indexing.h, utils/rel.h ***/
+
+typedef struct TupleDescData *TupleDesc;
+typedef struct SysScanDescData *SysScanDesc;
+typedef struct SnapshotData *Snapshot;
+typedef struct ScanKeyData *ScanKey;
+
+typedef struct ItemPointerData
+{
+    uint16_t skipped[3];
+} ItemPointerData;
+
+typedef struct HeapTupleData
+{
+    uint32_t t_len;
+    ItemPointerData t_self;
+    MORE_FIELDS
+} HeapTupleData;
+
+typedef struct RelationData
+{
+    char skipped[64];
+    TupleDesc rd_att;
+    MORE_FIELDS
+} RelationData;
+
+typedef struct HeapTupleData *HeapTuple;
+typedef struct RelationData *Relation;
+
+extern Relation relation_open(Oid relation, LOCKMODE mode);
+extern void relation_close(Relation relation, LOCKMODE mode);
+extern Relation table_open(Oid table, LOCKMODE mode);
+extern void table_close(Relation table, LOCKMODE mode);
+extern SysScanDesc systable_beginscan(Relation catalog, Oid index, bool use_index, Snapshot snapshot, int key_count,
+                                      ScanKey keys);
+extern HeapTuple systable_getnext(SysScanDesc scan);
+extern void systable_endscan(SysScanDesc scan);
+extern HeapTuple heap_modify_tuple_by_cols(HeapTuple tuple, TupleDesc descriptor, int count, const int *columns,
+                                           const Datum *values, const bool *nulls);
+extern void CatalogTupleUpdate(Relation catalog, ItemPointerData *old, HeapTuple tuple);
+
+/*** catalog/objectaddress.h, catalog/pg_db_role_setting.h, nodes/makefuncs.h, parser/scansup.h, utils/builtins.h ***/
+
+typedef struct ObjectAddress
+{
+    Oid classId;
+    Oid objectId;
+    int32_t objectSubId;
+} ObjectAddress;
+
+extern ObjectAddress get_object_address(ObjectType type, Node *name, Relation *relation, LOCKMODE mode,
+                                        bool missing_ok);
+extern Oid get_object_namespace(const ObjectAddress *object);
+extern void AlterSetting(Oid database, Oid role, VariableSetStmt *statement);
+extern TypeName *makeTypeNameFromNameList(List *names);
+extern char *downcase_identifier(const char *identifier, int length, bool warn, bool truncate);
+extern char *text_to_cstring(const text *value);
+
+/*** commands/alter.h, commands/comment.h, commands/extension.h, commands/typecmds.h ***/
+
+extern void AlterObjectOwner_internal(Oid catalog, Oid object, Oid owner);
+extern void CreateComments(Oid object, Oid catalog, int32_t part, const char *comment);
+extern Oid get_extension_oid(const char *name, bool missing_ok);
+extern ObjectAddress AlterExtensionNamespace(const char *name, const char *schema, Oid *old_schema);
+extern void AlterTypeOwner_oid(Oid type, Oid owner, bool has_dependency);
+
+/*** catalog/pg_foreign_server.h, catalog/pg_publication.h, commands/defrem.h, commands/publicationcmds.h ***/
+
+#define ForeignServerRelationId 1417
+#define PublicationRelationId 6104
+
+extern void AlterForeignServerOwner_oid(Oid server, Oid owner);
+extern void AlterPublicationOwner_oid(Oid publication, Oid owner);
+
+/*** commands/tablecmds.h, commands/trigger.h ***/
+
+#define TRIGGER_DISABLED 68        /* 'D' */
+#define TRIGGER_FIRES_ON_ORIGIN 79 /* 'O' */
+
+extern LOCKMODE AlterTableGetLockLevel(List *commands);
+extern Oid AlterTableLookupRelation(AlterTableStmt *statement, LOCKMODE mode);
+extern void ATExecChangeOwner(Oid relation, Oid owner, bool recursing, LOCKMODE mode);
+extern void EnableDisableTrigger(Relation table, const char *name, Oid parent, char fires_when, bool skip_system,
+                                 bool recurse, LOCKMODE mode);
+
 /*** catalog/objectaccess.h, catalog/dependency.h, catalog/namespace.h ***/
 
 ENUM_TYPE(ObjectAccessType);
 #define OAT_POST_CREATE 0
 #define OAT_DROP 1
+#define OAT_POST_ALTER 2
 #define OAT_FUNCTION_EXECUTE 4
 
 typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument);
@@ -585,21 +866,41 @@ typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oi
 extern object_access_hook_type object_access_hook;
 extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
 extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
+extern Oid LookupCreationNamespace(const char *name);
 
 /*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
 
+#define AUTHOID 11
 #define DATABASEOID 21
+#define PROCOID 45
 
-typedef struct HeapTupleData *HeapTuple;
+ENUM_TYPE(AclResult);
+#define ACLCHECK_OK 0
+#define ACLCHECK_NOT_OWNER 2
+
+typedef void (*SyscacheCallbackFunction)(Datum argument, int cache, uint32_t hash);
 
 extern bool database_ctype_is_c;
 extern HeapTuple SearchSysCache1(int cache, Datum key);
+extern Datum SysCacheGetAttr(int cache, HeapTuple tuple, int16_t attribute, bool *is_null);
 extern Datum SysCacheGetAttrNotNull(int cache, HeapTuple tuple, int16_t attribute);
 extern void ReleaseSysCache(HeapTuple tuple);
 extern void InvalidateSystemCaches(void);
+extern void AcceptInvalidationMessages(void);
+extern void CacheRegisterSyscacheCallback(int cache, SyscacheCallbackFunction callback, Datum argument);
 extern char *get_func_name(Oid function);
 extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
 extern bool has_privs_of_role(Oid member, Oid role);
+extern Oid get_role_oid(const char *name, bool missing_ok);
+extern bool member_can_set_role(Oid member, Oid role);
+extern void check_can_set_role(Oid member, Oid role);
+extern bool is_admin_of_role(Oid member, Oid role);
+extern Oid select_best_admin(Oid member, Oid role);
+extern bool has_createrole_privilege(Oid role);
+extern bool object_ownercheck(Oid catalog, Oid object, Oid role);
+extern AclResult object_aclcheck(Oid catalog, Oid object, Oid role, AclMode mode);
+extern AclResult pg_parameter_aclcheck(const char *name, Oid role, AclMode mode);
+extern void aclcheck_error(AclResult result, ObjectType type, const char *name);
 extern char *pg_perm_setlocale(int category, const char *locale);
 
 /*** commands/dbcommands.h, commands/event_trigger.h, commands/sequence.h, executor/spi.h ***/

@@ -39,14 +39,6 @@ final class AgentQueries {
     record Statements(
             List<StatementFigures> executed, List<RunningStatement> running, Map<String, Boolean> cancelled) {}
 
-    /**
-     * The server's login roles.
-     *
-     * @param all     all of them but the database owner's
-     * @param waiting a file for each session that has changed a login and waits until the Gateways know of it
-     */
-    record Logins(List<GenerationEvent.Login> all, List<Path> waiting) {}
-
     @FunctionalInterface
     private interface Connector {
         Connection connect() throws SQLException;
@@ -121,16 +113,22 @@ final class AgentQueries {
         }
     }
 
-    /** Restores the access of an owner role that has locked itself out, and reads the server's logins. */
-    Logins repairAndReadLogins(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
+    /**
+     * Reads the next batch of the server's logins.
+     *
+     * @param repair whether to first restore the access of an owner role that has locked itself out
+     */
+    LoginReader.Batch readLogins(GenerationSpec spec, WriterAddress writer, LoginReader.Position from, boolean repair)
+            throws IOException, SQLException {
         Path socket = socket(writer);
-        List<Path> waiting = OwnerLibrary.waiting(run.pgdata(spec));
         try (Connection connection = AgentSession.open(socket)) {
-            if (ManagedConfiguration.apply(connection, spec)) {
-                LOG.info("an owner's way in was mended: database={}", spec.databaseId());
+            if (repair) {
+                if (ManagedConfiguration.apply(connection, spec)) {
+                    LOG.info("an owner's way in was mended: database={}", spec.databaseId());
+                }
+                disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
             }
-            disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
-            return new Logins(OwnerLibrary.logins(connection), waiting);
+            return LoginReader.read(connection, run.pgdata(spec), from);
         }
     }
 
@@ -153,7 +151,7 @@ final class AgentQueries {
     private void disableRefusingLoginTriggers(GenerationSpec spec, Connector database)
             throws IOException, SQLException {
         Path pgdata = run.pgdata(spec);
-        if (OwnerLibrary.hasRefused(pgdata, spec.roleName())) {
+        if (OwnerLibrary.hasRefusedOwner(pgdata)) {
             try (Connection connection = database.connect()) {
                 if (OwnerLibrary.disableLoginTriggers(connection)) {
                     LOG.info("a login trigger that kept the owner out was disabled: database={}", spec.databaseId());

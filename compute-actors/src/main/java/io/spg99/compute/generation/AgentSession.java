@@ -26,6 +26,7 @@ final class AgentSession {
             "-c local_preload_libraries=",
             "-c session_preload_libraries=",
             "-c role=none",
+            "-c session_replication_role=origin",
             "-c search_path=pg_catalog",
             "-c statement_timeout=0",
             "-c transaction_timeout=0",

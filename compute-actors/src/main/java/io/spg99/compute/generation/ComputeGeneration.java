@@ -163,7 +163,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
-            case GenerationCommand.LoginsKnown known -> logins.onAcknowledged();
+            case GenerationCommand.LoginsSaved saved -> logins.onSaved(saved);
+            case GenerationCommand.LoginsKnown known -> logins.onSavedByPreviousRelease();
             case GenerationCommand.PrepareHandOver prepare -> shutdown.prepareHandOver();
             case GenerationCommand.HandOver handOver -> onHandOver();
             case GenerationCommand.Stop stop -> onStop();
@@ -191,6 +192,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FORWARD_LOG -> monitor.forwardLog();
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
+            case SYNC_LOGINS -> logins.onTimer();
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
             case REMOVE -> shutdown.remove();
         }
@@ -207,7 +209,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Sampled sampled -> monitor.onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onLoginsRead(read.logins());
+            case StepResult.LoginsRead read -> onLoginsRead(read.batch());
             case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
@@ -219,7 +221,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
-            case PROBE, RELEASE_SESSIONS -> {}
+            case PROBE -> {}
+            case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case SETTLE -> shutdown.stopServerCleanly();
             case LAST_WAL -> shutdown.onLastWalCommitted();
             case SWEEP -> shutdown.onSwept();
@@ -363,7 +366,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         timers.cancel(DEADLINE);
         monitor.start();
         statements.start();
-        if (!spec.prepareOnly()) {
+        if (spec.prepareOnly()) {
+            logins.syncLater();
+        } else {
             deferredTasks.schedule();
         }
         become(SERVING, "managed configuration holds");
@@ -383,7 +388,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         deferredTasks.measureNowOrLater();
     }
 
-    private void onLoginsRead(AgentQueries.Logins read) {
+    private void onLoginsRead(LoginReader.Batch read) {
         deferredTasks.onLoginStepEnded();
         logins.onRead(read);
     }
@@ -391,7 +396,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onLoginStepFailed(String reason) {
         if (state != ENDING) {
             deferredTasks.onLoginStepEnded();
-            getContext().getLog().info("logins may be known late: reason={}", reason);
+            logins.onFailed(reason);
         }
     }
 

@@ -100,6 +100,6 @@ final class DeferredTasks {
             measurePending = false;
             monitor.measure();
         }
-        logins.sync();
+        logins.repairAndSync();
     }
 }

@@ -57,7 +57,14 @@ public sealed interface GenerationCommand extends ComputeMessage {
         }
     }
 
-    /** Gateways know the last {@link GenerationEvent.Logins}, or cannot be told: whoever has changed one goes on. No answer. */
+    /**
+     * Answers {@link GenerationEvent.Logins}.
+     *
+     * @param saved whether the catalog has that batch
+     */
+    record LoginsSaved(long batch, boolean saved) implements GenerationCommand {}
+
+    /** Answers {@link GenerationEvent.Logins} if either side is of the previous release. It does not tell a failure. */
     enum LoginsKnown implements GenerationCommand {
         INSTANCE
     }

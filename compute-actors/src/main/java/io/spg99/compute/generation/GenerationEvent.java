@@ -9,6 +9,7 @@ import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** What a generation reports to its owner. */
@@ -125,12 +126,30 @@ public sealed interface GenerationEvent extends ComputeMessage {
             implements GenerationEvent {}
 
     /**
-     * Who may log in beside the owner, all of them. Said when one has changed, and once by each generation. Answer:
+     * Of the roles in {@code scope}, exactly these may log in beside the owner. A generation sends all its logins once,
+     * in batches, and then those that change. Answer: {@link GenerationCommand.LoginsSaved}.
+     *
+     * <p>The previous release knows neither scope nor batch. It takes any list for the whole, and its answer is
      * {@link GenerationCommand.LoginsKnown}.
+     *
+     * @param batch counts from 1; it is 0 if the sender is of the previous release
      */
-    record Logins(int generation, List<Login> logins) implements GenerationEvent {
+    record Logins(int generation, List<Login> logins, LoginScope scope, long batch) implements GenerationEvent {
         public Logins {
             logins = List.copyOf(logins);
+            scope = Objects.requireNonNullElse(scope, LoginScope.ALL);
+        }
+
+        /** All logins, as the previous release sends them. */
+        public Logins(int generation, List<Login> logins) {
+            this(generation, logins, LoginScope.ALL, 0);
+        }
+
+        /** The answer that the sender understands. */
+        public GenerationCommand answer(boolean saved) {
+            return batch == 0
+                    ? GenerationCommand.LoginsKnown.INSTANCE
+                    : new GenerationCommand.LoginsSaved(batch, saved);
         }
     }
 

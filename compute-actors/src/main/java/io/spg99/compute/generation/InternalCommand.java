@@ -15,6 +15,7 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         FORWARD_LOG,
         POLL_STATEMENTS,
         DEFERRED_TASKS,
+        SYNC_LOGINS,
         STOP_AFTER_HANDOVER,
         REMOVE
     }

@@ -1,25 +1,58 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.generation.LoginReader.Batch;
+import io.spg99.compute.generation.LoginReader.Position;
 import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Passes changes of a server's login roles on to the Gateways. A round reads the logins, sends them to the generation's
- * owner, waits for its acknowledgement, and then releases the sessions that made the changes. The next round does not
- * begin before that acknowledgement.
+ * Keeps the catalog's copy of a server's logins equal to {@code pg_authid}. A generation first sends all logins, page
+ * by page, and from then on the roles that sessions have changed. One batch is under way at a time, so the catalog
+ * never gets an older state after a newer one.
+ *
+ * <pre>
+ * state      event                         next       action
+ * idle       a change, or the timer        reading    read a batch
+ * reading    nothing has changed           idle       -
+ * reading    a batch                       sent       send it to the generation's owner
+ * sent       saved, and more pages follow  reading    read the next page
+ * sent       saved                         releasing  let the sessions continue that made the changes
+ * releasing  released                      idle       read a batch if there are more changes
+ * any        a failure, or no answer       idle       try again after a pause
+ * </pre>
  */
 final class LoginSync {
+
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+    /** Longer than a write to the catalog can take. A message between nodes can be lost. */
+    private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final GenerationServer server;
 
-    /** Whether logins have changed since the last round began. */
+    /** It moves on only when a batch is saved, so a batch that fails is read again. */
+    private Position position = Position.BEGINNING;
+
+    /** Whether there may be something to send that the batch under way does not have. */
     private boolean changed;
 
-    /** The logins that were sent to the owner, until it confirms that the Gateways know them. */
-    private Optional<AgentQueries.Logins> unacknowledged = Optional.empty();
+    private boolean repairWanted;
+
+    /** The batch that waits for the owner's answer, and its number. */
+    private Optional<Batch> sent = Optional.empty();
+
+    private long batches;
+
+    /** Whether a batch that was given up has reached the catalog after all, perhaps after a newer one. */
+    private boolean savedLate;
+
+    private Duration pause = FIRST_PAUSE;
 
     LoginSync(GenerationContext context, GenerationServer server) {
         this.context = context;
@@ -28,37 +61,123 @@ final class LoginSync {
         this.server = server;
     }
 
-    /** Begins a round now, or after the current one. */
+    /** Reads a batch now, or after the current one. */
     void sync() {
         changed = true;
-        if (context.canStart(Step.READ_LOGINS) && unacknowledged.isEmpty()) {
-            changed = false;
-            WriterAddress address = server.address();
-            context.steps()
-                    .start(
-                            Step.READ_LOGINS,
-                            () -> new StepResult.LoginsRead(node.queries().repairAndReadLogins(spec, address)));
-        }
+        readIfIdle();
     }
 
-    void onRead(AgentQueries.Logins logins) {
-        if (!context.isEnding()) {
-            unacknowledged = Optional.of(logins);
-            context.owner().tell(new GenerationEvent.Logins(spec.generation(), logins.all()));
-        }
+    /** The same, after restoring the access of an owner role that has locked itself out. */
+    void repairAndSync() {
+        repairWanted = true;
+        sync();
     }
 
-    void onAcknowledged() {
-        Optional<AgentQueries.Logins> known = unacknowledged;
-        unacknowledged = Optional.empty();
-        if (context.isServing() && known.isPresent()) {
-            context.steps()
-                    .run(
-                            Step.RELEASE_SESSIONS,
-                            () -> OwnerLibrary.releaseSessions(known.get().waiting()));
-            if (changed) {
-                sync();
+    void syncLater() {
+        context.timers().startSingleTimer(Timer.SYNC_LOGINS, pause);
+    }
+
+    /** A pause has ended, or the time for the owner's answer has. */
+    void onTimer() {
+        sent = Optional.empty();
+        sync();
+    }
+
+    void onRead(Batch batch) {
+        if (context.isEnding()) {
+            return;
+        }
+        if (batch.scope().equals(LoginScope.NONE)) {
+            readIfIdle();
+            return;
+        }
+        sent = Optional.of(batch);
+        batches++;
+        context.owner().tell(new GenerationEvent.Logins(spec.generation(), batch.logins(), batch.scope(), batches));
+        context.timers().startSingleTimer(Timer.SYNC_LOGINS, ANSWER_LIMIT);
+    }
+
+    void onSaved(GenerationCommand.LoginsSaved answer) {
+        if (sent.isEmpty() || answer.batch() != batches) {
+            savedLate |= answer.saved();
+            sync();
+        } else if (answer.saved()) {
+            Batch batch = takeSent();
+            position = batch.next().orElse(Position.CHANGES);
+            if (batch.next().isPresent()) {
+                readNextPage();
+            } else {
+                releaseSessions(batch);
             }
+        } else {
+            onFailed("the catalog has not saved them");
         }
+    }
+
+    /** Such an owner takes any batch for all logins. The position stays, so it only ever gets the first page. */
+    void onSavedByPreviousRelease() {
+        if (sent.isPresent()) {
+            releaseSessions(takeSent());
+        }
+    }
+
+    void onSessionsReleased() {
+        readIfIdle();
+    }
+
+    void onFailed(String reason) {
+        context.log().info("logins may be known late: reason={}", reason);
+        sent = Optional.empty();
+        syncLater();
+        Duration doubled = pause.multipliedBy(2);
+        pause = doubled.compareTo(LONGEST_PAUSE) < 0 ? doubled : LONGEST_PAUSE;
+    }
+
+    private Batch takeSent() {
+        Batch batch = sent.orElseThrow();
+        sent = Optional.empty();
+        pause = FIRST_PAUSE;
+        context.timers().cancel(Timer.SYNC_LOGINS);
+        return batch;
+    }
+
+    private void releaseSessions(Batch batch) {
+        if (context.isServing()) {
+            changed |= batch.full();
+            context.steps().run(Step.RELEASE_SESSIONS, () -> LoginReader.releaseSessions(batch.files()));
+        }
+    }
+
+    private void readNextPage() {
+        if (context.isServing()) {
+            read();
+        }
+    }
+
+    private void readIfIdle() {
+        if (!changed
+                || sent.isPresent()
+                || !context.canStart(Step.READ_LOGINS)
+                || !context.canStart(Step.RELEASE_SESSIONS)) {
+            return;
+        }
+        if (savedLate) {
+            position = Position.BEGINNING;
+            savedLate = false;
+        }
+        // A later page does not look for new changes.
+        changed = position instanceof Position.Page page && !page.after().isEmpty();
+        read();
+    }
+
+    private void read() {
+        Position from = position;
+        boolean repair = repairWanted;
+        repairWanted = false;
+        WriterAddress address = server.address();
+        context.steps()
+                .start(
+                        Step.READ_LOGINS,
+                        () -> new StepResult.LoginsRead(node.queries().readLogins(spec, address, from, repair)));
     }
 }

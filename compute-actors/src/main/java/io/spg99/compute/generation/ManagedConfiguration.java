@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class ManagedConfiguration {
 
     /** Of what {@link #apply(GenerationSpec, Path)} makes hold. */
-    static final int VERSION = 3;
+    static final int VERSION = 4;
 
     /** What the owner has and may give to others, and what he may only give. None of it reads the server's files or runs programs there. */
     private static final String MONITOR = "pg_monitor";
@@ -32,6 +32,9 @@ final class ManagedConfiguration {
     /** A superuser's setting that is the owner's: which of his statements are slow enough to be logged. He reads that log through the platform. */
     private static final String SLOW_STATEMENTS = "log_min_duration_statement";
 
+    /** Turns off triggers and foreign keys for a load. It reaches only tables that the owner could alter anyway. */
+    private static final String REPLICATION_ROLE = "session_replication_role";
+
     /** NULL where the role or the database does not exist. */
     private static final String READ = """
             SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolreplication OR rolbypassrls)
@@ -39,8 +42,9 @@ final class ManagedConfiguration {
                            AND (SELECT count(DISTINCT roleid) FROM pg_auth_members
                                 WHERE member = r.oid AND admin_option AND roleid IN (%s)) = %d
                            AND has_parameter_privilege(r.oid, '%s', 'SET')
+                           AND has_parameter_privilege(r.oid, '%s', 'SET WITH GRANT OPTION')
                       FROM pg_authid r WHERE rolname = ?) AS role_holds,
-                   (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit = -1
+                   (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
                            AND has_database_privilege(datdba, oid, 'CONNECT')
                       FROM pg_database WHERE datname = ?) AS database_holds,
                    EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed
@@ -49,7 +53,8 @@ final class ManagedConfiguration {
                             .map(role -> "'" + role + "'::regrole")
                             .collect(Collectors.joining(", ")),
                     1 + TO_GIVE.size(),
-                    SLOW_STATEMENTS);
+                    SLOW_STATEMENTS,
+                    REPLICATION_ROLE);
 
     private static final String ROLE_OPTIONS =
             " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOREPLICATION NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
@@ -218,7 +223,8 @@ final class ManagedConfiguration {
                 List<String> grants = List.of(
                         "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
                         "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
-                        "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role);
+                        "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role,
+                        "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
                 switch (found(row, 1)) {
                     case MISSING -> {
                         changes.add("CREATE ROLE " + role + ROLE_OPTIONS);

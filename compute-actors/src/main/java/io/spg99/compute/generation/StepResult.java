@@ -27,7 +27,7 @@ sealed interface StepResult {
 
     record StatementsPolled(AgentQueries.Statements statements) implements StepResult {}
 
-    record LoginsRead(AgentQueries.Logins logins) implements StepResult {}
+    record LoginsRead(LoginReader.Batch batch) implements StepResult {}
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements StepResult {}
 

@@ -26,6 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +93,7 @@ class GenerationMessagesTest {
                 GenerationCommand.Attend.INSTANCE,
                 GenerationCommand.Measure.INSTANCE,
                 GenerationCommand.LoginsKnown.INSTANCE,
+                new GenerationCommand.LoginsSaved(7, true),
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
                 GenerationCommand.HandOver.INSTANCE,
                 GenerationCommand.Stop.INSTANCE,
@@ -115,8 +118,9 @@ class GenerationMessagesTest {
                         4,
                         List.of(
                                 new GenerationEvent.Login("reader", "SCRAM-SHA-256$4096:", Optional.empty()),
-                                new GenerationEvent.Login(
-                                        "other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L)))),
+                                new GenerationEvent.Login("other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L))),
+                        LoginScope.range("a", Optional.of("z")),
+                        7),
                 new GenerationEvent.Logged(
                         4, List.of(new LogLine(Instant.ofEpochMilli(1), "ERROR", "42P01", 12, "no such \"table\""))),
                 new GenerationEvent.Executed(4, List.of(new StatementFigures(-5, "SELECT $1", 3, 1.5, 1, 3, 0, 9))),
@@ -137,6 +141,28 @@ class GenerationMessagesTest {
         assertEquals(
                 new GenerationEvent.HandOverPrepared(4, Optional.empty()),
                 copy(new GenerationEvent.HandOverPrepared(4, Optional.empty())));
+    }
+
+    /** What the previous release has of {@link GenerationEvent.Logins}. */
+    record PreviousLogins(int generation, List<GenerationEvent.Login> logins) implements ComputeMessage {}
+
+    @Test
+    void givenLoginsBetweenTwoReleases_thenEachReadsThoseOfTheOtherAsAWholeList() throws Exception {
+        List<GenerationEvent.Login> logins = List.of(new GenerationEvent.Login("reader", "v", Optional.empty()));
+        GenerationEvent.Logins fromPrevious = readAs(new PreviousLogins(4, logins), GenerationEvent.Logins.class);
+        assertEquals(new GenerationEvent.Logins(4, logins), fromPrevious);
+        assertEquals(GenerationCommand.LoginsKnown.INSTANCE, fromPrevious.answer(true));
+        assertEquals(
+                new PreviousLogins(4, logins),
+                readAs(new GenerationEvent.Logins(4, logins, LoginScope.ALL, 1), PreviousLogins.class));
+    }
+
+    private static <T> T readAs(ComputeMessage message, Class<T> type) {
+        Serialization serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.findSerializerFor(message).identifier();
+        return type.cast(serialization
+                .deserialize(serialization.serialize(message).get(), serializer, type.getName())
+                .get());
     }
 
     @Test

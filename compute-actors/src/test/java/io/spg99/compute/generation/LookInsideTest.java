@@ -74,7 +74,7 @@ class LookInsideTest {
             run(client, "INSERT INTO item SELECT generate_series(1, 500)");
             run(client, "SELECT count(*) FROM item WHERE id > 1");
             run(client, "SELECT count(*) FROM item WHERE id > 2");
-            run(client, "CREATE ROLE reader LOGIN PASSWORD 'a long secret'");
+            run(client, "CREATE ROLE reader PASSWORD 'a long secret'");
             assertThrows(SQLException.class, () -> run(client, "SELECT * FROM missing"));
         }
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);

@@ -65,7 +65,31 @@ class OwnerTest {
             List.of("ALTER ROLE CURRENT_USER PASSWORD 'x'", "credentials/rotate"),
             List.of("ALTER USER tnt_test WITH PASSWORD 'x'", "credentials/rotate"),
             List.of("CREATE EXTENSION file_fdw", "pg_available_extension_versions"),
-            List.of("CREATE EXTENSION plpython3u", "pg_available_extension_versions"));
+            List.of("CREATE EXTENSION plpython3u", "pg_available_extension_versions"),
+            List.of("CREATE ROLE r; ALTER ROLE r RENAME TO spg99_r", "another name"),
+            List.of("ALTER ROLE CURRENT_USER CONNECTION LIMIT 1", "platform"),
+            List.of("CREATE ROLE r; ALTER DATABASE app OWNER TO r", "--no-owner"),
+            List.of("GRANT pg_signal_backend TO CURRENT_USER", "pg_monitor"),
+            List.of("SET SESSION AUTHORIZATION pg_monitor", "SET ROLE"),
+            List.of("SET log_statement = 'all'", "pg_settings"),
+            List.of("ALTER ROLE ALL SET work_mem = '1MB'", "ALTER DATABASE"),
+            List.of("COPY (SELECT 1) TO '/nonexistent/out'", "\\copy"),
+            List.of("COPY (SELECT 1) TO PROGRAM 'true'", "\\copy"),
+            List.of("SELECT pg_read_file('PG_VERSION')", "\\copy"),
+            List.of("SELECT lo_import('PG_VERSION')", "\\lo_import"),
+            List.of("SELECT pg_switch_wal()", "platform"),
+            List.of("SELECT pg_create_physical_replication_slot('s')", "pg_dump"),
+            List.of("SELECT * FROM pg_authid", "--no-role-passwords"),
+            List.of("UPDATE pg_constraint SET convalidated = false", "ALTER"),
+            List.of("CHECKPOINT", "durable"),
+            List.of("LOAD 'auto_explain'", "extension"),
+            List.of("CREATE FUNCTION f() RETURNS int LANGUAGE c AS 'f'", "PL/pgSQL"),
+            List.of("CREATE FUNCTION f() RETURNS int LEAKPROOF RETURN 1", "LEAKPROOF"),
+            List.of("CREATE TYPE base", "domain"),
+            List.of("CREATE OPERATOR FAMILY f USING btree", "extension"),
+            List.of("CREATE ACCESS METHOD m TYPE TABLE HANDLER heap_tableam_handler", "extension"),
+            List.of("CREATE FOREIGN DATA WRAPPER w", "postgres_fdw"),
+            List.of("CREATE PUBLICATION p FOR ALL TABLES", "FOR TABLE"));
 
     private final TestDatabase database;
 
@@ -121,8 +145,16 @@ class OwnerTest {
             PSQLException unknown = assertThrows(PSQLException.class, () -> run(owner, "CREATE EXTENSION nosuch"));
             assertFalse(String.valueOf(unknown.getMessage()).contains("/"), unknown.getMessage());
             run(owner, "DROP DATABASE IF EXISTS test_app");
+            assertTrue(failure(owner, "CREATE TABLE t () TABLESPACE fast").contains("--no-tablespaces"));
+            assertTrue(
+                    failure(owner, "ALTER DATABASE app SET max_connections = 9").contains("/scale"));
         }
         assertTrue(generation.stop().orderly());
+    }
+
+    private static String failure(Connection connection, String sql) {
+        return String.valueOf(
+                assertThrows(SQLException.class, () -> run(connection, sql)).getMessage());
     }
 
     /** Everything that a superuser does could be the door: extensions' scripts, the agent's own statements, and its logins. */
@@ -174,8 +206,7 @@ class OwnerTest {
     }
 
     @Test
-    void givenRoleWithAPassword_whenItIsMadeChangedAndDropped_thenTheGatewaysAreToldBeforeTheStatementEnds()
-            throws Exception {
+    void givenRoleWithAPassword_whenItIsCreated_thenTheGatewaysAreToldAndItHasOnlyItsOwnRights() throws Exception {
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection owner = database.connect(writer)) {
@@ -200,8 +231,6 @@ class OwnerTest {
                 assertThrows(SQLException.class, () -> run(reader, "INSERT INTO t VALUES (2)"));
                 assertThrows(SQLException.class, () -> run(reader, "SET ROLE tnt_test"));
             }
-            run(owner, "DROP ROLE reader");
-            awaitLogins(generation, 0);
         }
         assertTrue(generation.stop().orderly());
     }
@@ -218,6 +247,36 @@ class OwnerTest {
             return FishingOutcomes.continueAndIgnore();
         });
         return (GenerationEvent.Logins) seen.getLast();
+    }
+
+    @Test
+    void givenWhatHasNotKeptTheOwnerOut_whenStartedAgain_thenItStays() throws Exception {
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection owner = database.connect(writer)) {
+            run(owner, """
+                    CREATE USER guest;
+                    CREATE FUNCTION door() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+                        IF session_user = 'guest' THEN RAISE 'closed'; END IF;
+                    END$$;
+                    CREATE EVENT TRIGGER door ON login EXECUTE FUNCTION door()""");
+            assertThrows(
+                    SQLException.class, () -> TestClients.connect(writer, database.platform.gateway(), "app", "guest"));
+            run(owner, "ALTER DATABASE app CONNECTION LIMIT 1");
+            assertEquals(
+                    "53300",
+                    assertThrows(SQLException.class, () -> database.connect(writer))
+                            .getSQLState());
+        }
+        assertTrue(generation.stop().orderly());
+
+        TestDatabase.Run next = database.start(3);
+        try (Connection agent =
+                AgentSession.open(next.configured().writer().socket().orElseThrow(), "app", "")) {
+            assertEquals("O", ask(agent, "SELECT evtenabled FROM pg_event_trigger"));
+            assertEquals("1", ask(agent, "SELECT datconnlimit FROM pg_database WHERE datname = 'app'"));
+        }
+        assertTrue(next.stop().orderly());
     }
 
     @Test

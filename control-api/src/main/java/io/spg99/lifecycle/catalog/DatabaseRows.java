@@ -2,6 +2,7 @@ package io.spg99.lifecycle.catalog;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -186,8 +187,8 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     @Override
-    public CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> known) {
-        return RoleLogins.write(sql, databaseId, known)
+    public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
+        return RoleLogins.write(sql, databaseId, scope, known)
                 .whenComplete((changed, failure) -> {
                     if (failure != null || changed) {
                         logins.written(failure);

@@ -1,45 +1,51 @@
 package io.spg99.lifecycle.catalog;
 
-import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationEvent.Login;
+import io.spg99.compute.generation.LoginScope;
+import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Roles with a password that owners have made, by database. {@link TenantLogins} reads them. */
+/** The catalog's copy of the logins that owners have created, by database. {@link TenantLogins} reads it. */
 final class RoleLogins {
+
+    private static final String REMOVE = "DELETE FROM catalog.login WHERE database_id = ? AND role <> ALL (?)";
+
+    private static final String READ = """
+            SELECT role, verifier, extract(epoch FROM valid_until)::bigint
+            FROM catalog.login WHERE database_id = ? AND role = ANY (?)""";
 
     /** A database that is being deleted may be gone already. */
     private static final String WRITE = """
             INSERT INTO catalog.login (database_id, role, verifier, valid_until)
-            SELECT id, ?, ?, to_timestamp(?) FROM catalog.database WHERE id = ?
-            ON CONFLICT (database_id, role) DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until
-            WHERE (login.verifier, login.valid_until) IS DISTINCT FROM (excluded.verifier, excluded.valid_until)""";
+            SELECT d.id, sent.role, sent.verifier, to_timestamp(sent.valid_until)
+            FROM catalog.database d, unnest(?, ?, ?) sent (role, verifier, valid_until) WHERE d.id = ?
+            ON CONFLICT (database_id, role)
+                DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until""";
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
     private RoleLogins() {}
 
-    /** These, and no others. Says whether it was different before: each generation says what it has. */
-    static CompletionStage<Boolean> write(Sql sql, String databaseId, List<GenerationEvent.Login> logins) {
+    /**
+     * Makes these the only logins in the scope. Rows that are right are only read, because each wake sends them again.
+     *
+     * @return whether anything has changed
+     */
+    static CompletionStage<Boolean> write(Sql sql, String databaseId, LoginScope scope, List<Login> logins) {
         return sql.<Boolean>transaction(connection -> {
-                    int changed = removeOthers(connection, databaseId, logins);
-                    try (PreparedStatement write = connection.prepareStatement(WRITE)) {
-                        for (GenerationEvent.Login login : logins) {
-                            write.setString(1, login.role());
-                            write.setString(2, login.verifier());
-                            write.setObject(
-                                    3, login.validUntil().map(Long::doubleValue).orElse(null), java.sql.Types.DOUBLE);
-                            write.setString(4, databaseId);
-                            write.addBatch();
-                        }
-                        changed += IntStream.of(write.executeBatch()).sum();
-                    }
-                    return changed > 0;
+                    int removed = removeOthers(connection, databaseId, scope, logins);
+                    List<Login> different = different(connection, databaseId, logins);
+                    return removed + upsert(connection, databaseId, different) > 0;
                 })
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
@@ -51,17 +57,65 @@ final class RoleLogins {
                 });
     }
 
-    private static int removeOthers(Connection connection, String databaseId, List<GenerationEvent.Login> logins)
+    private static int removeOthers(Connection connection, String databaseId, LoginScope scope, List<Login> logins)
             throws SQLException {
-        try (PreparedStatement delete =
-                connection.prepareStatement("DELETE FROM catalog.login WHERE database_id = ? AND role <> ALL (?)")) {
+        boolean named = !scope.roles().isEmpty();
+        String inScope = named
+                ? " AND role = ANY (?)"
+                : " AND role COLLATE \"C\" > ?" + (scope.through().isPresent() ? " AND role COLLATE \"C\" <= ?" : "");
+        try (PreparedStatement delete = connection.prepareStatement(REMOVE + inScope)) {
             delete.setString(1, databaseId);
-            delete.setArray(
-                    2,
-                    connection.createArrayOf(
-                            "text",
-                            logins.stream().map(GenerationEvent.Login::role).toArray()));
+            delete.setArray(2, roles(connection, logins));
+            if (named) {
+                delete.setArray(
+                        3, connection.createArrayOf("text", scope.roles().toArray()));
+            } else {
+                delete.setString(3, scope.after());
+                if (scope.through().isPresent()) {
+                    delete.setString(4, scope.through().get());
+                }
+            }
             return delete.executeUpdate();
         }
+    }
+
+    /** Returns the logins that the catalog lacks, or has with other values. */
+    private static List<Login> different(Connection connection, String databaseId, List<Login> logins)
+            throws SQLException {
+        if (logins.isEmpty()) {
+            return logins;
+        }
+        Set<Login> stored = new HashSet<>();
+        try (PreparedStatement select = connection.prepareStatement(READ)) {
+            select.setString(1, databaseId);
+            select.setArray(2, roles(connection, logins));
+            try (ResultSet rows = select.executeQuery()) {
+                while (rows.next()) {
+                    Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
+                    stored.add(new Login(rows.getString(1), rows.getString(2), validUntil));
+                }
+            }
+        }
+        return logins.stream().filter(login -> !stored.contains(login)).toList();
+    }
+
+    private static int upsert(Connection connection, String databaseId, List<Login> logins) throws SQLException {
+        if (logins.isEmpty()) {
+            return 0;
+        }
+        Object[] verifiers = logins.stream().map(Login::verifier).toArray();
+        Object[] ends =
+                logins.stream().map(login -> login.validUntil().orElse(null)).toArray();
+        try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
+            insert.setArray(1, roles(connection, logins));
+            insert.setArray(2, connection.createArrayOf("text", verifiers));
+            insert.setArray(3, connection.createArrayOf("int8", ends));
+            insert.setString(4, databaseId);
+            return insert.executeUpdate();
+        }
+    }
+
+    private static Array roles(Connection connection, List<Login> logins) throws SQLException {
+        return connection.createArrayOf("text", logins.stream().map(Login::role).toArray());
     }
 }

@@ -38,11 +38,11 @@ final class TenantLogins {
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false
-             FROM (SELECT ? AS role, ? AS tenant, ? AS database) asked
+             FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
-             JOIN catalog.login l ON l.database_id = d.id
-                 AND (l.role = ? OR l.role = asked.role AND t.pg_user = asked.tenant)
+             JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
+                 AND (l.role = asked.name OR t.pg_user = asked.tenant)
              WHERE l.valid_until IS NULL OR l.valid_until > now()
              ORDER BY t.pg_user = asked.tenant DESC, l.created_at, d.id
              LIMIT 1)

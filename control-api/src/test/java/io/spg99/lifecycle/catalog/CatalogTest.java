@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.LoginScope;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -186,6 +187,30 @@ class CatalogTest {
                 "of second", get(directory.find("reader", "app")).orElseThrow().verifier(), "the other's has ended");
         get(catalog.databases().remove(ids.get(1)));
         assertTrue(get(directory.find("reader", "app")).isEmpty());
+    }
+
+    @Test
+    void givenLoginsOfAScope_whenSaved_thenThoseOutsideItStay() {
+        DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(catalog.databases().add(spec));
+        List<String> roles = List.of("B", "a", "b", "c", "é");
+        String id = spec.databaseId();
+        get(catalog.databases()
+                .logins(id, roles.stream().map(role -> login(role, "1")).toList()));
+
+        get(catalog.databases().logins(id, LoginScope.range("B", Optional.of("b")), List.of(login("a", "2"))));
+        assertEquals(List.of("1", "2", "-", "1", "1"), verifiers(roles));
+        get(catalog.databases().logins(id, LoginScope.named(List.of("a", "b")), List.of(login("b", "3"))));
+        assertEquals(List.of("1", "-", "3", "1", "1"), verifiers(roles));
+        get(catalog.databases().logins(id, LoginScope.range("c", Optional.empty()), List.of()));
+        assertEquals(List.of("1", "-", "3", "1", "-"), verifiers(roles));
+    }
+
+    private List<String> verifiers(List<String> roles) {
+        return roles.stream()
+                .map(role -> get(catalog.directory().find(role, "app")))
+                .map(found -> found.map(TenantDirectory.Tenant::verifier).orElse("-"))
+                .toList();
     }
 
     private static String idOfApp(TenantDirectory.Tenant tenant) {

@@ -87,7 +87,7 @@ final class ComputeEventHandler {
             case GenerationEvent.HandedOver over -> failover.resolve(database, handoff.onWriterEnded(database));
             case GenerationEvent.Load load -> autoscaling.onLoad(database, load);
             case GenerationEvent.Figures figures -> Step.act(() -> meter.figures(figures));
-            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins));
+            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.writerRef()));
             case GenerationEvent.Running running -> Step.act(() -> statements.onRunning(running));
             case GenerationEvent.Ended ended -> onWriterEnded(database, ended);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
@@ -97,11 +97,13 @@ final class ComputeEventHandler {
     }
 
     /** The statement that changed a role waits for the answer, so the writer gets one even if the write fails. */
-    private void saveLogins(Existing database, GenerationEvent.Logins logins) {
-        Optional<ActorRef<GenerationCommand>> sender = computes.writerRef();
-        Outcome.attempt(() -> actor.services().catalog().logins(database.spec().databaseId(), logins.logins()))
-                .whenComplete((done, failure) ->
-                        sender.ifPresent(writer -> writer.tell(GenerationCommand.LoginsKnown.INSTANCE)));
+    private void saveLogins(
+            Existing database, GenerationEvent.Logins logins, Optional<ActorRef<GenerationCommand>> sender) {
+        Outcome.attempt(() -> actor.services()
+                        .catalog()
+                        .logins(database.spec().databaseId(), logins.scope(), logins.logins()))
+                .whenComplete(
+                        (done, failure) -> sender.ifPresent(writer -> writer.tell(logins.answer(failure == null))));
     }
 
     private Step.Go onWriterEnded(Existing database, GenerationEvent.Ended ended) {
@@ -137,7 +139,8 @@ final class ComputeEventHandler {
             case GenerationEvent.HandedOver over -> actor.ignoreStale(over);
             case GenerationEvent.Load load -> actor.ignoreStale(load);
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
-            case GenerationEvent.Logins logins -> actor.ignoreStale(logins);
+            // A candidate sends logins only after it has taken over.
+            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));
             case GenerationEvent.Running running -> actor.ignoreStale(running);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);

@@ -67,6 +67,10 @@ final class Computes {
         return writer.map(Child::ref);
     }
 
+    Optional<ActorRef<GenerationCommand>> candidateRef() {
+        return candidate.map(Child::ref);
+    }
+
     void tellWriter(GenerationCommand command) {
         writer.ifPresent(child -> child.ref().tell(command));
     }

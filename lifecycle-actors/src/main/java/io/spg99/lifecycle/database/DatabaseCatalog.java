@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.model.DatabaseChange;
@@ -26,7 +27,7 @@ public interface DatabaseCatalog {
         }
 
         @Override
-        public CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> logins) {
+        public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> logins) {
             return done();
         }
 
@@ -54,8 +55,13 @@ public interface DatabaseCatalog {
     /** Tells whoever follows what happens. */
     CompletionStage<Done> announce(DatabaseChange change);
 
-    /** Who may log in to a database beside its owner: these, and nobody else. */
-    CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> logins);
+    /** Saves that, of the roles in {@code scope}, exactly these may log in to a database beside its owner. */
+    CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> logins);
+
+    /** Replaces all logins of a database. */
+    default CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> logins) {
+        return logins(databaseId, LoginScope.ALL, logins);
+    }
 
     /** Keeps what a database's server has logged for its tenant. Nobody waits for it: what cannot be written soon is dropped, and counted. */
     void logged(String databaseId, List<LogLine> lines);

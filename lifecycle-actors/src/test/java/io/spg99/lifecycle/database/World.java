@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.lease.LeaseCommand;
@@ -516,7 +517,7 @@ final class World {
         }
 
         @Override
-        public CompletionStage<Done> logins(String databaseId, List<GenerationEvent.Login> known) {
+        public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
             logins.addAll(known);
             return CompletableFuture.completedStage(Done.getInstance());
         }

@@ -1,0 +1,119 @@
+/* What the files of the library spg99_owner share. spg99_owner.c describes the library. */
+#ifndef SPG99_OWNER_H
+#define SPG99_OWNER_H
+
+#include <string.h>
+
+#include "spg99_postgres.h"
+
+/* The names of the platform's roles begin with this. */
+#define PLATFORM "spg99_"
+#define AGENT "spg99_agent"
+
+/* A node as the kind that its tag says it is. */
+#define AS(kind, node) ((kind *) (node))
+
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+
+/* The arguments of ProcessUtility. */
+typedef struct
+{
+    PlannedStmt *planned;
+    const char *query;
+    bool read_only_tree;
+    ProcessUtilityContext context;
+    ParamListInfo parameters;
+    QueryEnvironment *environment;
+    DestReceiver *destination;
+    QueryCompletion *completion;
+} Utility;
+
+typedef struct
+{
+    Oid user;
+    int context;
+} Identity;
+
+typedef void (*Action)(void *argument);
+
+/* An empty list is NULL. */
+static inline int
+length_of(const List *list)
+{
+    return list == NULL ? 0 : list->length;
+}
+
+static inline void *
+element_of(const List *list, int index)
+{
+    return list->elements[index].ptr_value;
+}
+
+static inline bool
+begins_with(const char *string, const char *prefix)
+{
+    return strncmp(string, prefix, strlen(prefix)) == 0;
+}
+
+/*** support.c ***/
+
+Oid database_owner(void);
+
+/* Whether the current user has the privileges of the database's owner. */
+bool is_owner(void);
+
+/* Whether the server has this extension's control file. */
+bool is_available(const char *extension);
+
+/* No code of a user may run before resume. After an error, PostgreSQL itself restores the identity. */
+Identity become_superuser(void);
+void resume(Identity identity);
+
+/* Returns the statement for changes. It is copied first if it belongs to a cached plan. */
+Node *writable_statement(Utility *utility);
+
+/* Runs the action and then the cleanup, also if the action raises an error. */
+void with_cleanup(Action action, void *argument, Action cleanup, void *state);
+
+/*** spg99_owner.c ***/
+
+/* Passes a Utility on to the next hook, or to PostgreSQL. */
+void proceed(void *utility);
+
+/*** refusals.c ***/
+
+void refuse(const char *what, const char *hint);
+
+/* Raises an error if the platform does not offer the statement. */
+void check_statement(const Node *statement);
+
+/* Adds a hint to one of PostgreSQL's own refusals. */
+void add_hint(ErrorData *error);
+
+/*** restore.c ***/
+
+/* Prepares a statement that PostgreSQL would refuse for want of a superuser. Returns true if nothing is left to run. */
+bool prepare_for_owner(Utility *utility);
+
+/*** parameters.c ***/
+
+void alter_defaults(Utility *utility);
+void with_function_parameters(Utility *utility, Action run);
+void on_function_stored(Oid function);
+void distrust_stored_parameters(void);
+
+/*** logins.c ***/
+
+void watch_role_cache(void);
+void on_role_access(ObjectAccessType access, Oid role);
+void note_changed_role(void);
+void commit_prepared(Utility *utility);
+void publish_logins(bool committed);
+
+/*** login_triggers.c ***/
+
+void before_login_triggers(void);
+void after_login_triggers(void);
+void on_fatal_error(const ErrorData *error);
+
+#endif

@@ -1,0 +1,182 @@
+package io.spg99.compute.generation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.spg99.compute.generation.GenerationEvent.Login;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Reads a server's logins in batches that fit into a message between nodes. A session that has changed logins leaves a
+ * file with the roles' names, and waits until the file is deleted; {@code spg99_owner/logins.c} has the format. Every
+ * method blocks.
+ */
+final class LoginReader {
+
+    private static final String CHANGE_FILES = "spg99_logins.*";
+
+    /** The most names in a file, and in a batch of changes. With the longest verifiers that makes 175 kB. */
+    private static final int MAX_NAMES = 256;
+
+    private static final int MAX_FILE_BYTES = MAX_NAMES * 64;
+
+    /** More files than this are left for the next batch. */
+    private static final int MAX_FILES = 1000;
+
+    /** The previous release sends and expects one list of at most this many logins. */
+    private static final int MAX_PAGE_LOGINS = 1000;
+
+    /** Artery drops a message of more than 256 KiB. */
+    private static final int MAX_PAGE_BYTES = 240_000;
+
+    /** What the serializer adds to a login's name and verifier. */
+    private static final int BYTES_PER_LOGIN = 40;
+
+    /** The Gateway can use only these verifiers. A far future counts as no end, and -infinity as 1970. */
+    private static final String LOGINS = """
+            SELECT rolname, rolpassword,
+                CASE WHEN rolvaliduntil < '9999-01-01'
+                    THEN floor(greatest(extract(epoch FROM rolvaliduntil), 0))::bigint END
+            FROM pg_authid
+            WHERE rolcanlogin AND NOT rolsuper AND NOT rolreplication
+                AND rolpassword LIKE 'SCRAM-SHA-256$%' AND octet_length(rolpassword) <= 512
+            """;
+
+    private static final String NAMED = LOGINS + "AND rolname = ANY (?::name[]) ORDER BY rolname";
+    private static final String PAGE = LOGINS + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
+
+    /** What to read next. */
+    sealed interface Position {
+
+        /** The roles that the sessions' files name. */
+        Position CHANGES = new Changes();
+
+        /** All logins, from the first. */
+        Position BEGINNING = new Page("", List.of());
+
+        record Changes() implements Position {}
+
+        /** @param files the files that existed before the first page was read; the last page settles them */
+        record Page(String after, List<Path> files) implements Position {}
+    }
+
+    /**
+     * @param files the sessions' files that this batch settles, together with the pages that follow it
+     * @param next  the next page, if this is a page and not the last one
+     * @param full  whether files may have been left for another batch
+     */
+    record Batch(LoginScope scope, List<Login> logins, List<Path> files, Optional<Position> next, boolean full) {}
+
+    private LoginReader() {}
+
+    /** The files are listed before the roles are read, so the batch has everything that their sessions committed. */
+    static Batch read(Connection connection, Path pgdata, Position position) throws IOException, SQLException {
+        return switch (position) {
+            case Position.Changes changes -> readChanges(connection, changeFiles(pgdata));
+            case Position.Page page ->
+                readPage(connection, page.after(), page.after().isEmpty() ? changeFiles(pgdata) : page.files());
+        };
+    }
+
+    /** Lets the sessions continue that wait for these files. */
+    static void releaseSessions(List<Path> files) throws IOException {
+        for (Path file : files) {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    private static List<Path> changeFiles(Path pgdata) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(pgdata, CHANGE_FILES)) {
+            for (var each = files.iterator(); each.hasNext() && found.size() < MAX_FILES; ) {
+                found.add(each.next());
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    private static Batch readChanges(Connection connection, List<Path> files) throws IOException, SQLException {
+        Set<String> roles = new TreeSet<>();
+        int taken = 0;
+        for (Path file : files) {
+            List<String> names = names(file);
+            if (names.isEmpty()) {
+                return readPage(connection, "", files);
+            }
+            if (taken > 0 && roles.size() + names.size() > MAX_NAMES) {
+                break;
+            }
+            roles.addAll(names);
+            taken++;
+        }
+        try (PreparedStatement query = connection.prepareStatement(NAMED)) {
+            query.setArray(1, connection.createArrayOf("text", roles.toArray(String[]::new)));
+            LoginScope scope = LoginScope.named(List.copyOf(roles));
+            boolean full = taken < files.size() || taken == MAX_FILES;
+            return new Batch(scope, logins(query), files.subList(0, taken), Optional.empty(), full);
+        }
+    }
+
+    /** Returns no names if any role may have changed. */
+    private static List<String> names(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            String names = new String(in.readNBytes(MAX_FILE_BYTES), UTF_8);
+            return names.isEmpty()
+                    ? List.of()
+                    : List.of(names.substring(0, names.length() - 1).split("\0", -1));
+        }
+    }
+
+    private static Batch readPage(Connection connection, String after, List<Path> files) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(PAGE)) {
+            query.setString(1, after);
+            List<Login> found = logins(query);
+            List<Login> page = found.subList(0, fitting(found));
+            Optional<String> through =
+                    page.size() < found.size() ? Optional.of(page.getLast().role()) : Optional.empty();
+            return new Batch(
+                    LoginScope.range(after, through),
+                    page,
+                    files,
+                    through.map(last -> new Position.Page(last, files)),
+                    files.size() == MAX_FILES);
+        }
+    }
+
+    /** How many of these logins fit into a page. */
+    private static int fitting(List<Login> logins) {
+        int count = 0;
+        int bytes = 0;
+        for (Login login : logins) {
+            bytes += (login.role() + login.verifier()).getBytes(UTF_8).length + BYTES_PER_LOGIN;
+            if (count == MAX_PAGE_LOGINS || bytes > MAX_PAGE_BYTES) {
+                break;
+            }
+            count++;
+        }
+        return count;
+    }
+
+    private static List<Login> logins(PreparedStatement query) throws SQLException {
+        List<Login> logins = new ArrayList<>();
+        try (ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
+                logins.add(new Login(rows.getString(1), rows.getString(2), validUntil));
+            }
+        }
+        return List.copyOf(logins);
+    }
+}

@@ -1,0 +1,239 @@
+package io.spg99.compute.generation;
+
+import static io.spg99.compute.testing.TestClients.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationEvent.Login;
+import io.spg99.compute.generation.GenerationEvent.Logins;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
+import java.util.function.Function;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** When a statement has answered, the catalog has the logins that {@code pg_authid} has. The test is the catalog. */
+class LoginSyncTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create();
+
+    private static final int ARTERY_FRAME_BYTES = 256 * 1024;
+
+    /** No generation sends this: it marks the end of a statement among the events. */
+    private static final GenerationEvent ANSWERED = new GenerationEvent.InLine(0);
+
+    private final TestDatabase database = new TestDatabase(KIT);
+    private final TreeMap<String, Login> catalog = new TreeMap<>();
+
+    /** The batches that came during the last statement. */
+    private final List<Logins> batches = new ArrayList<>();
+
+    private Function<Logins, GenerationCommand> answer = this::save;
+
+    private TestDatabase.Run generation;
+    private Connection owner;
+    private Connection agent;
+
+    LoginSyncTest() throws Exception {}
+
+    @BeforeEach
+    void startFirstGeneration() throws Exception {
+        start(2);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        owner.close();
+        agent.close();
+        assertTrue(generation.stop().orderly());
+    }
+
+    @AfterAll
+    static void stopKit() {
+        KIT.shutdownTestKit();
+    }
+
+    @Test
+    void givenAnyWayToChangeARole_whenItIsCommitted_thenTheCatalogHasTheChange() throws Exception {
+        assertEquals(List.of("role \"a\" logs in as user \"a.tnt_test\""), execute("CREATE USER a PASSWORD 'x'"));
+        assertLogins("a");
+        assertLoginsAfter("CREATE GROUP b LOGIN PASSWORD 'x'", "a b");
+        assertEquals(List.of(LoginScope.named(List.of("b"))), scopes(), "only the change is sent");
+        assertLoginsAfter("CREATE ROLE c PASSWORD 'x'; CREATE USER d", "a b");
+        assertEquals(List.of(), batches);
+        assertLoginsAfter("ALTER USER c LOGIN; ALTER ROLE d PASSWORD 'x'", "a b c d");
+        assertLoginsAfter("ALTER GROUP b RENAME TO \"é, \"\"{b}\n\"", "a c d é, \"{b}\n");
+        assertLoginsAfter("DROP GROUP \"é, \"\"{b}\n\"; ALTER ROLE c NOLOGIN; ALTER USER d PASSWORD NULL", "a");
+        assertLoginsAfter("BEGIN; DROP USER a; CREATE USER e PASSWORD 'x'; ROLLBACK", "a");
+        assertEquals(List.of(), batches);
+        assertLoginsAfter("BEGIN; ALTER ROLE c LOGIN; SAVEPOINT s; DROP USER a; ROLLBACK TO s; COMMIT", "a c");
+        assertLoginsAfter("""
+                DO $$BEGIN
+                    CREATE USER e PASSWORD 'x';
+                    BEGIN CREATE USER f PASSWORD 'x'; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END;
+                    COMMIT;
+                    DROP USER c;
+                END$$""", "a e");
+        execute("CREATE FUNCTION leave() RETURNS void LANGUAGE sql AS 'DROP USER e'");
+        assertLoginsAfter("SELECT leave()", "a");
+
+        String verifier = login("a").verifier();
+        execute("SET ROLE a; ALTER ROLE CURRENT_USER PASSWORD 'y'; RESET ROLE");
+        assertNotEquals(verifier, login("a").verifier());
+        execute("ALTER USER a VALID UNTIL '2100-01-01 00:00:00.9+00'");
+        assertEquals(Optional.of(4_102_444_800L), login("a").validUntil());
+        execute("ALTER USER a VALID UNTIL '-infinity'");
+        assertEquals(Optional.of(0L), login("a").validUntil());
+        execute("ALTER USER a VALID UNTIL 'infinity'");
+        assertEquals(Optional.empty(), login("a").validUntil());
+        List<String> warnings = execute("ALTER USER a PASSWORD 'md5" + "0".repeat(32) + "'");
+        assertTrue(warnings.getFirst().startsWith("role \"a\" cannot log in"), warnings::toString);
+        assertLogins("");
+    }
+
+    @Test
+    void givenPreparedTransactions_whenALaterGenerationCommitsThem_thenTheCatalogHasTheChange() throws Exception {
+        assertLoginsAfter("BEGIN; CREATE USER a PASSWORD 'x'; PREPARE TRANSACTION 'a'", "");
+        assertLoginsAfter("BEGIN; CREATE USER b PASSWORD 'x'; PREPARE TRANSACTION 'b'", "");
+        execute("BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'no role'");
+        stop();
+        start(3);
+
+        assertLoginsAfter("CREATE USER c PASSWORD 'x'", "c");
+        assertLoginsAfter("COMMIT PREPARED 'a'", "a c");
+        assertLoginsAfter("ROLLBACK PREPARED 'b'", "a c");
+        assertLoginsAfter("COMMIT PREPARED 'no role'", "a c");
+        assertEquals(List.of(), batches);
+    }
+
+    @Test
+    void givenThousandsOfLogins_thenAllAreSentInMessagesThatFit_andTheRolesHaveALimit() throws Exception {
+        // The longest names and verifiers.
+        String verifier = "SCRAM-SHA-256$4096:" + "A".repeat(400) + "$" + "B".repeat(43) + "=:" + "C".repeat(43) + "=";
+        String create = """
+                SET createrole_self_grant = '';
+                DO $$BEGIN FOR i IN %d..%d LOOP
+                    EXECUTE format('CREATE USER %%I PASSWORD %%L', rpad(i::text, 63, 'x'), '%s');
+                END LOOP; END$$""";
+        execute(create.formatted(1, 1100, verifier));
+        assertEquals(1100, catalog.size());
+        execute(create.formatted(1101, 1356, verifier));
+        assertEquals(1356, catalog.size());
+        assertEquals(1, batches.size());
+
+        run(agent, """
+                INSERT INTO pg_authid
+                SELECT 1000000 + n, 'filler' || n, false, true, false, false, false, false, false, -1
+                FROM generate_series((SELECT count(*)::int FROM pg_authid) + 1, 49999) n""");
+        execute("CREATE ROLE last");
+        SQLException refused = assertThrows(SQLException.class, () -> run(owner, "CREATE USER more PASSWORD 'x'"));
+        assertEquals("54000", refused.getSQLState());
+        assertTrue(String.valueOf(refused.getMessage()).contains("at most 50000 roles"), refused::getMessage);
+        execute("DROP ROLE last; CREATE USER more PASSWORD 'x'");
+        assertEquals(1357, catalog.size());
+    }
+
+    @Test
+    void givenACatalogThatFails_thenTheBatchIsSentAgain_andAnOwnerOfThePreviousReleaseGetsWholeLists()
+            throws Exception {
+        answer = logins -> {
+            assertEquals(LoginScope.ALL, logins.scope());
+            save(logins);
+            return GenerationCommand.LoginsKnown.INSTANCE;
+        };
+        assertLoginsAfter("CREATE USER a PASSWORD 'x'", "a");
+        assertLoginsAfter("CREATE USER b PASSWORD 'x'", "a b");
+
+        answer = logins -> {
+            boolean fails = logins.logins().size() == 3;
+            answer = fails ? this::save : answer;
+            return fails ? logins.answer(false) : save(logins);
+        };
+        List<String> notices = execute("CREATE USER c PASSWORD 'x'");
+        assertLogins("a b c");
+        assertFalse(notices.toString().contains("not in effect"), notices::toString);
+    }
+
+    private void start(int number) throws Exception {
+        generation = database.start(number);
+        var writer = generation.configured().writer();
+        owner = database.connect(writer);
+        agent = AgentSession.open(writer.socket().orElseThrow());
+    }
+
+    /** Answers the generation's batches until the statement has ended. Returns the statement's notices. */
+    private List<String> execute(String sql) throws Exception {
+        FutureTask<List<String>> statement = new FutureTask<>(() -> notices(sql));
+        Thread.startVirtualThread(() -> {
+            statement.run();
+            generation.owner.getRef().tell(ANSWERED);
+        });
+        batches.clear();
+        GenerationEvent event;
+        do {
+            event = generation.owner.receiveMessage(TestDatabase.PATIENCE);
+            if (event instanceof Logins logins) {
+                batches.add(logins);
+                generation.actor.tell(answer.apply(logins));
+            }
+        } while (!event.equals(ANSWERED));
+        return statement.get();
+    }
+
+    private List<String> notices(String sql) throws SQLException {
+        List<String> notices = new ArrayList<>();
+        try (Statement statement = owner.createStatement()) {
+            statement.execute(sql);
+            for (SQLWarning each = statement.getWarnings(); each != null; each = each.getNextWarning()) {
+                notices.add(String.valueOf(each.getMessage()));
+            }
+        }
+        return notices;
+    }
+
+    private GenerationCommand save(Logins logins) {
+        byte[] message =
+                SerializationExtension.get(KIT.system()).serialize(logins).get();
+        assertTrue(message.length < ARTERY_FRAME_BYTES - 4096, "bytes=" + message.length);
+        LoginScope scope = logins.scope();
+        scope.roles().forEach(catalog::remove);
+        scope.through()
+                .map(last -> catalog.subMap(scope.after(), false, last, true))
+                .orElse(catalog.tailMap(scope.after(), false))
+                .clear();
+        logins.logins().forEach(login -> catalog.put(login.role(), login));
+        return logins.answer(true);
+    }
+
+    private void assertLoginsAfter(String sql, String roles) throws Exception {
+        execute(sql);
+        assertLogins(roles);
+    }
+
+    private void assertLogins(String roles) {
+        assertEquals(roles, String.join(" ", catalog.keySet()));
+    }
+
+    private Login login(String role) {
+        return Objects.requireNonNull(catalog.get(role), role);
+    }
+
+    private List<LoginScope> scopes() {
+        return batches.stream().map(Logins::scope).toList();
+    }
+}

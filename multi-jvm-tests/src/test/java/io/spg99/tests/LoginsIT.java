@@ -1,0 +1,114 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Logins of an owner's roles through the Gateway, across a change of profile and a sleep. */
+@Slow
+@ExtendWith(SharedDev.class)
+@ResourceLock(SharedDev.LOCK)
+class LoginsIT {
+
+    private static final String NAME = "logins";
+    private static final String PATH = "/v2/tenants/demo/dbs/" + NAME;
+
+    private final DevProcess dev;
+    private final ApiClient api;
+
+    LoginsIT(DevProcess dev) {
+        this.dev = dev;
+        this.api = dev.api();
+    }
+
+    @AfterEach
+    void deleteDatabase() {
+        assertEquals(202, api.delete(PATH + "?force=true").status());
+    }
+
+    @Test
+    void givenManyUsersAndALoginTriggerThatWrites_whenTheDatabaseScalesAndSleeps_thenBothGoOnWorking()
+            throws Exception {
+        assertEquals(
+                201,
+                api.post("/v2/tenants/demo/dbs", "{\"name\":\"" + NAME + "\"}").status());
+        try (Connection owner = owner()) {
+            execute(owner, """
+                    CREATE TABLE visit (who name);
+                    CREATE FUNCTION note() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER
+                        AS 'BEGIN INSERT INTO public.visit VALUES (session_user); END';
+                    CREATE EVENT TRIGGER note ON login EXECUTE FUNCTION note();
+                    SET LOCAL createrole_self_grant = '';
+                    SET LOCAL scram_iterations = 1;
+                    DO $$BEGIN FOR i IN 1001..2100 LOOP
+                        EXECUTE format('CREATE USER u%s PASSWORD ''first''', i);
+                    END LOOP; END$$""");
+            assertEquals("u1001", whoLogsIn("u1001", "first"));
+            assertEquals("u2100", whoLogsIn("u2100", "first"));
+
+            // The pool opens a connection to the candidate while that is still a standby.
+            assertEquals(202, api.post(PATH + "/scale", "{\"profile\":\"L2\"}").status());
+            Awaitility.await("profile L2").atMost(Limits.HANG).until(this::hasScaled);
+            execute(owner, "ALTER USER u2100 PASSWORD 'second'; DROP USER u1001");
+        }
+        api.stop("demo", NAME);
+
+        assertEquals(
+                "28P01",
+                assertThrows(SQLException.class, () -> whoLogsIn("u1001", "first"))
+                        .getSQLState());
+        assertEquals(
+                "28P01",
+                assertThrows(SQLException.class, () -> whoLogsIn("u2100", "first"))
+                        .getSQLState());
+        assertEquals("u2100", whoLogsIn("u2100", "second"));
+        try (Connection owner = owner()) {
+            assertEquals("2", ask(owner, "SELECT count(*) FROM visit WHERE who = 'u2100'"));
+        }
+    }
+
+    private boolean hasScaled() {
+        JsonNode database = api.database("demo", NAME);
+        return database.path("current_profile").asText().equals("L2");
+    }
+
+    private Connection owner() throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(NAME), dev.user(), dev.password());
+    }
+
+    private String whoLogsIn(String role, String password) throws SQLException {
+        try (Connection connection =
+                DriverManager.getConnection(dev.jdbcUrl(NAME), role + "." + dev.user(), password)) {
+            return ask(connection, "SELECT current_user");
+        }
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static String ask(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(sql)) {
+            assertTrue(rows.next());
+            return rows.getString(1);
+        }
+    }
+}

@@ -47,6 +47,9 @@ final class ClientConnection {
 
     final Instant began = Instant.now();
 
+    /** The client is the platform's HTTP API, which counts what it sends on. Set before the login. */
+    boolean fromApi;
+
     private final Future<?> loginTimeout;
     private @Nullable AtomicInteger countedIn;
     private boolean closing;

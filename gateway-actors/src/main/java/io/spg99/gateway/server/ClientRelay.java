@@ -203,7 +203,7 @@ final class ClientRelay implements ServerConnection.Receiver {
             return;
         }
         if (forClient.isReadable()) {
-            traffic.sentToClient(forClient.readableBytes());
+            countSent(forClient);
             client.write(forClient);
         } else {
             forClient.release();
@@ -246,6 +246,13 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     @Override
     public void notified(ByteBuf notifications) {
+        countSent(notifications);
         client.writeAndFlush(notifications);
+    }
+
+    private void countSent(ByteBuf bytes) {
+        if (!connection.fromApi) {
+            traffic.sentToClient(bytes.readableBytes());
+        }
     }
 }

@@ -5,6 +5,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.unix.DomainSocketChannel;
 import io.spg99.gateway.lease.GatewayRegistry;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.LoginBackoff;
 import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.TenantDirectory;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -29,6 +31,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param loggedIn    how many of them have
  * @param ids         numbers the connections, for the log
  * @param pools       server connections, by database
+ * @param apiMark     of the sessions whose egress the HTTP API counts; empty while none is known
  */
 record GatewayContext(
         ClusterLinks cluster,
@@ -46,7 +49,8 @@ record GatewayContext(
         AtomicInteger preAuth,
         AtomicInteger loggedIn,
         AtomicLong ids,
-        ServerPools pools) {
+        ServerPools pools,
+        AtomicReference<Optional<ApiMark>> apiMark) {
 
     TenantDirectory tenants() {
         return cluster;

@@ -28,6 +28,7 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
 import io.spg99.gateway.lease.LeaseSettings;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.LoginBackoff;
 import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.TenantDirectory;
@@ -45,6 +46,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -172,7 +174,8 @@ public final class GatewayServer {
                 new AtomicInteger(),
                 new AtomicInteger(),
                 new AtomicLong(),
-                new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())));
+                new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
+                new AtomicReference<>(Optional.empty()));
         context.metrics().countIdle(metrics, context.pools());
         cluster.set(link(context, system, tenants, databases, leaseSettings, leaseMetrics));
         new ServerBootstrap()
@@ -244,6 +247,11 @@ public final class GatewayServer {
         }
         context.cluster().lose();
         return context.cluster().latest().leave();
+    }
+
+    /** From now on, the bytes sent to sessions with this mark are not counted here. */
+    public void accept(ApiMark mark) {
+        context.apiMark().set(Optional.of(mark));
     }
 
     /** Goes on as part of another ActorSystem, after {@link #leaveCluster}. */

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramExchange;
 import io.spg99.gateway.login.ScramVerifier;
@@ -271,6 +272,9 @@ final class LoginHandler extends ByteToMessageDecoder {
         connection.send(out -> {
             ServerMessages.authenticationSaslFinal(out, serverFinal);
             ServerMessages.authenticationOk(out);
+            if (connection.fromApi) {
+                ServerMessages.parameterStatus(out, ApiMark.DATABASE_ID, found.id());
+            }
             session.key().ifPresent(key -> ServerMessages.backendKeyData(out, key.processId(), key.secret()));
         });
         ctx.pipeline().replace(this, "session", session);

@@ -127,7 +127,14 @@ final class StartupHandler extends ByteToMessageDecoder {
             connection.fatal(NO_TLS);
             return;
         }
-        if (startup.minor() > 0 || !startup.protocolOptions().isEmpty()) {
+        connection.fromApi = connection
+                .gateway
+                .apiMark()
+                .get()
+                .filter(mark -> mark.matches(startup.protocolOptions()))
+                .isPresent();
+        if (!connection.fromApi
+                && (startup.minor() > 0 || !startup.protocolOptions().isEmpty())) {
             connection.send(out -> ServerMessages.negotiateProtocolVersion(out, startup.protocolOptions()));
         }
         LoginHandler login = new LoginHandler(connection, startup.parameters());

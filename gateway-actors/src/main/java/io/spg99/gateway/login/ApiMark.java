@@ -1,0 +1,37 @@
+package io.spg99.gateway.login;
+
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * Marks a session that the platform's HTTP API opens for one request. The API sends its client other bytes than it gets
+ * from the Gateway, and none of a result that it refuses, so the API counts the egress and the Gateway does not.
+ *
+ * <p>The mark grants no rights. It is secret only so that no client can exempt its own traffic. It travels as a
+ * protocol option, which an older Gateway declines without passing it to PostgreSQL.
+ */
+public final class ApiMark {
+
+    /** The ParameterStatus with which a Gateway accepts the mark. Its value is the database to charge. */
+    public static final String DATABASE_ID = "spg99.database_id";
+
+    private final String protocolOption;
+
+    /** @param platformSecret a value that every node has and no tenant sees */
+    public ApiMark(String platformSecret) {
+        byte[] digest = Sha256.hmac(Sha256.ascii(platformSecret), Sha256.ascii("session of the HTTP API"));
+        protocolOption = "_pq_.spg99_api_" + HexFormat.of().formatHex(digest);
+    }
+
+    /** The name of the option in the startup packet. */
+    public String protocolOption() {
+        return protocolOption;
+    }
+
+    /** Whether these options of a startup packet are exactly the mark. */
+    public boolean matches(List<String> protocolOptions) {
+        return protocolOptions.size() == 1
+                && MessageDigest.isEqual(Sha256.ascii(protocolOption), Sha256.ascii(protocolOptions.getFirst()));
+    }
+}

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
@@ -115,6 +116,52 @@ class SqlIT {
                 .until(() -> value(
                                 "SELECT count(*) AS v FROM pg_stat_activity WHERE query LIKE 'SELECT repeat%' AND state = 'active'")
                         .equals("0"));
+    }
+
+    @Test
+    void givenNumbersAsParameters_whenSent_thenPostgresGetsTheirDigits() {
+        for (String number : List.of("19.90", "100.0", "1e3", "-0.0", "0.00000001", "9".repeat(1200))) {
+            JsonNode row = ask("""
+                    {"query": "SELECT $1::text AS plain, ($2::text[])[1] AS element, $3::json ->> 'n' AS field",
+                     "params": [%1$s, [%1$s], {"n": %1$s}]}""".formatted(number)).at("/rows/0");
+            assertEquals(3, row.size());
+            row.forEach(value -> assertEquals(number, value.asText()));
+        }
+    }
+
+    @Test
+    void givenABodyJustBelowTheLimit_whenSent_thenAllOfItArrives() {
+        int length = (10 << 20) - 100;
+        JsonNode answer = ask("{\"query\":\"SELECT length($1) AS v\",\"params\":[\"" + "a".repeat(length) + "\"]}");
+        assertEquals(length, answer.at("/rows/0/v").asInt());
+    }
+
+    private static HttpResponse<String> askOnce(String key, String query) throws Exception {
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            return client.send(
+                    HttpRequest.newBuilder(URI.create(dev.get("api_url") + path))
+                            .header("Authorization", "Bearer " + dev.get("api_key"))
+                            .header("Idempotency-Key", key)
+                            .POST(HttpRequest.BodyPublishers.ofString("{\"query\":\"" + query + "\"}"))
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+        }
+    }
+
+    @Test
+    void givenAnIdempotencyKey_whenTheRequestIsRepeated_thenItIsCommittedOnce() throws Exception {
+        String insert = "INSERT INTO payment DEFAULT VALUES RETURNING id";
+        assertEquals(400, askOnce("first", insert).statusCode());
+        value("CREATE TABLE payment (id serial)");
+        HttpResponse<String> done = askOnce("first", insert);
+        assertEquals(200, done.statusCode(), "an error that changed nothing has released the key");
+        assertEquals(done.body(), askOnce("first", insert).body());
+        assertEquals(409, askOnce("first", "SELECT 1").statusCode());
+
+        String large = insert + ", repeat('x', 300000)";
+        assertEquals(200, askOnce("second", large).statusCode());
+        assertEquals(409, askOnce("second", large).statusCode());
+        assertEquals("2", value("SELECT count(*) AS v FROM payment"));
     }
 
     @Test

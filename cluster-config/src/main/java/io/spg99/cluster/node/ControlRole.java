@@ -11,6 +11,7 @@ import io.spg99.lifecycle.http.ApiServices;
 import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
+import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.storage.replication.IdentitySocketFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +75,7 @@ final class ControlRole {
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
-    void start(Catalog catalog, ShardedDatabases databases) throws IOException {
+    void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
         this.catalog = catalog;
         catalog.apiKeys()
                 .ensure("bootstrap", settings.secrets().apiKey())
@@ -92,7 +93,9 @@ final class ControlRole {
                         this::gatewayAddress,
                         Files.readString(node.pki().caCertificate()),
                         admission(),
-                        new NodeList(system)));
+                        new NodeList(system),
+                        usage,
+                        Optional.of(settings.secrets().apiMark())));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
     }
 

@@ -69,8 +69,10 @@ final class GatewayRole {
 
     /** Blocks until the Gateway serves its clients through this node. */
     void start(GatewaySettings settings, TenantDirectory tenants, DatabaseLeases databases) {
-        server = gateway.join(
+        GatewayServer joined = gateway.join(
                 node.system(), settings, tenants, databases, node.resources().meters());
+        joined.accept(node.settings().secrets().apiMark());
+        server = joined;
     }
 
     void renewLeases() {

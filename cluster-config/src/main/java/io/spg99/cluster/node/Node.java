@@ -228,7 +228,7 @@ public final class Node {
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
-            control.start(catalog, databases);
+            control.start(catalog, databases, metering.usage());
         }
     }
 

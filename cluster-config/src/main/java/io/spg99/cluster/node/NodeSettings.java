@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,6 +53,12 @@ public record NodeSettings(
      */
     @SuppressWarnings("ArrayRecordComponent") // a key, never compared
     public record Secrets(byte[] masterKey, String apiKey, TimelineId systemTimeline) {
+
+        /** Every node has the random id of the system database's timeline, and no tenant is shown it. */
+        ApiMark apiMark() {
+            return new ApiMark(systemTimeline.toString());
+        }
+
         @Override
         public String toString() {
             return "Secrets[]";

@@ -5,11 +5,13 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
+import java.sql.Types;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
 
 /** What requests with an {@code Idempotency-Key} were answered, for a day: one that comes again gets the same, and does nothing. */
 public final class KeptAnswers {
@@ -19,6 +21,9 @@ public final class KeptAnswers {
     /** Longer than any request runs: its node has died, and the next one may begin anew. */
     private static final Duration ABANDONED = Duration.ofMinutes(1);
 
+    /** The status of a row without an answer that must not be removed as abandoned. Older releases keep it too. */
+    private static final int NO_STATUS = 0;
+
     /** What is known of a request that begins. */
     public sealed interface Begun {
 
@@ -27,6 +32,9 @@ public final class KeptAnswers {
 
         /** The first one has no answer yet. */
         record Running() implements Begun {}
+
+        /** The first one has ended without an answer, and may have taken effect. */
+        record Unanswered() implements Begun {}
 
         /** The first one was another request. */
         record Different() implements Begun {}
@@ -46,17 +54,35 @@ public final class KeptAnswers {
 
     /** @param request all that makes it this request and no other */
     public CompletionStage<Begun> begin(ApiKey key, String idempotencyKey, String request) {
+        return begin(key, idempotencyKey, request, null, KEPT);
+    }
+
+    /**
+     * As {@link #begin}, for a request that must not run again if its node dies before it is answered.
+     *
+     * @param longest how long it can run; after that it is {@link Begun.Unanswered}
+     */
+    public CompletionStage<Begun> beginAtMostOnce(ApiKey key, String idempotencyKey, String request, Duration longest) {
+        return begin(key, idempotencyKey, request, NO_STATUS, longest);
+    }
+
+    private CompletionStage<Begun> begin(
+            ApiKey key, String idempotencyKey, String request, @Nullable Integer status, Duration longest) {
         byte[] hash = Secrets.hash(request);
         Instant now = clock.instant();
         return sql.transaction(connection -> {
             clean(connection, now);
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.answer"
-                    + " (key_id, idempotency_key, request, begun_at) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING")) {
+                    + " (key_id, idempotency_key, request, begun_at, status) VALUES (?, ?, ?, ?, ?)"
+                    + " ON CONFLICT DO NOTHING")) {
                 insert.setString(1, key.id());
                 insert.setString(2, idempotencyKey);
                 insert.setBytes(3, hash);
                 insert.setTimestamp(4, Timestamp.from(now));
-                return insert.executeUpdate() == 1 ? new Begun.First() : before(connection, key, idempotencyKey, hash);
+                insert.setObject(5, status, Types.INTEGER);
+                return insert.executeUpdate() == 1
+                        ? new Begun.First()
+                        : before(connection, key, idempotencyKey, hash, now.minus(longest));
             }
         });
     }
@@ -70,8 +96,9 @@ public final class KeptAnswers {
         }
     }
 
-    private Begun before(Connection connection, ApiKey key, String idempotencyKey, byte[] hash) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT request = ?, status, sealed_body"
+    private Begun before(Connection connection, ApiKey key, String idempotencyKey, byte[] hash, Instant runningSince)
+            throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement("SELECT request = ?, status, sealed_body, begun_at"
                 + " FROM catalog.answer WHERE key_id = ? AND idempotency_key = ?")) {
             select.setBytes(1, hash);
             select.setString(2, key.id());
@@ -84,9 +111,12 @@ public final class KeptAnswers {
                     return new Begun.Different();
                 }
                 byte[] body = row.getBytes(3);
-                return body == null
-                        ? new Begun.Running()
-                        : new Begun.Answered(row.getInt(2), masterKey.open(body, place(key, idempotencyKey)));
+                if (body != null) {
+                    return new Begun.Answered(row.getInt(2), masterKey.open(body, place(key, idempotencyKey)));
+                }
+                return row.getTimestamp(4).toInstant().isBefore(runningSince)
+                        ? new Begun.Unanswered()
+                        : new Begun.Running();
             }
         }
     }

@@ -101,7 +101,8 @@ final class ApiError extends RuntimeException {
                 StatusCodes.CONTENT_TOO_LARGE,
                 "TooLarge",
                 "the answer is larger than " + limitBytes
-                        + " bytes: ask for less at once, with LIMIT for instance, or connect with a driver of PostgreSQL",
+                        + " bytes, so nothing was changed: ask for fewer rows or columns, or connect with a PostgreSQL"
+                        + " driver",
                 Map.of("limit_bytes", limitBytes));
     }
 

@@ -42,6 +42,7 @@ public final class ApiPort {
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {
         return http.withServerHeader(Optional.empty())
                 .withParsingErrorHandler(ParseErrors.class.getName())
+                .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))
                 .withTimeouts(http.getTimeouts()
                         .withRequestTimeout(DurationConverters.toScala(
                                 settings.requestTimeout().plusSeconds(5)))

@@ -1,9 +1,12 @@
 package io.spg99.lifecycle.http;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.metrics.Meter;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -13,6 +16,8 @@ import java.util.function.Supplier;
  * @param gatewayCa      certificate of who vouches for it, in PEM: for clients that verify
  * @param admission      of other machines
  * @param nodes          those that there are
+ * @param meter          takes the egress of SQL over HTTP
+ * @param apiMark        tells a Gateway that the API counts that egress
  */
 public record ApiServices(
         Catalog catalog,
@@ -23,4 +28,32 @@ public record ApiServices(
         Supplier<String> gatewayAddress,
         String gatewayCa,
         NodeAdmission admission,
-        ClusterNodes nodes) {}
+        ClusterNodes nodes,
+        Meter meter,
+        Optional<ApiMark> apiMark) {
+
+    /** Services with which the Gateway counts the egress of SQL over HTTP. */
+    public ApiServices(
+            Catalog catalog,
+            Databases databases,
+            Secrets secrets,
+            Health health,
+            PrometheusMeterRegistry meters,
+            Supplier<String> gatewayAddress,
+            String gatewayCa,
+            NodeAdmission admission,
+            ClusterNodes nodes) {
+        this(
+                catalog,
+                databases,
+                secrets,
+                health,
+                meters,
+                gatewayAddress,
+                gatewayCa,
+                admission,
+                nodes,
+                Meter.NONE,
+                Optional.empty());
+    }
+}

@@ -18,11 +18,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.scaladsl.model.EntityStreamException;
 import org.apache.pekko.http.scaladsl.model.EntityStreamSizeException;
 import org.apache.pekko.http.scaladsl.model.IllegalUriException;
 import org.apache.pekko.japi.Pair;
@@ -51,6 +53,9 @@ public final class HttpApi {
 
     /** Time for a body to arrive. */
     private static final Duration BODY_TIMEOUT = Duration.ofSeconds(10);
+
+    /** A large body gets a second more for each so many bytes, so that it can arrive at 1 Mbit/s. */
+    private static final long BODY_BYTES_PER_SECOND = 128 * 1024;
 
     private final ApiSettings settings;
     private final Materializer materializer;
@@ -200,21 +205,28 @@ public final class HttpApi {
                 : readAll(request, maxBytes, materializer);
     }
 
-    /** Lets the client finish: whose connection is closed while it sends may never see the answer. */
     private static CompletionStage<ByteString> refuse(HttpRequest request, long maxBytes, Materializer materializer) {
+        return discard(request, materializer)
+                .thenCompose(done -> CompletableFuture.failedStage(ApiError.tooLarge(maxBytes)));
+    }
+
+    /** Lets the client finish, and never fails. A client that is answered while it sends may never see the answer. */
+    static CompletionStage<Done> discard(HttpRequest request, Materializer materializer) {
         return request.entity()
                 .withSizeLimit(MOST_REFUSED_BYTES)
                 .getDataBytes()
                 .completionTimeout(BODY_TIMEOUT)
                 .runWith(Sink.ignore(), materializer)
-                .handle((done, failure) -> ApiError.tooLarge(maxBytes))
-                .thenCompose(CompletableFuture::failedStage);
+                .exceptionally(failure -> Done.getInstance());
     }
 
     private static CompletionStage<ByteString> readAll(HttpRequest request, long maxBytes, Materializer materializer) {
+        long bytes =
+                Math.min(maxBytes, request.entity().getContentLengthOption().orElse(maxBytes));
         return request.entity()
                 .withSizeLimit(maxBytes)
-                .toStrict(BODY_TIMEOUT.toMillis(), materializer)
+                .toStrict(
+                        BODY_TIMEOUT.plusSeconds(bytes / BODY_BYTES_PER_SECOND).toMillis(), maxBytes, materializer)
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(notRead(cause(failure), maxBytes)))
                 .thenApply(HttpEntity.Strict::getData);
     }
@@ -223,6 +235,9 @@ public final class HttpApi {
         return switch (failure) {
             case TimeoutException timeout -> ApiError.badRequest("the body did not arrive in time: send it at once");
             case EntityStreamSizeException tooLarge -> ApiError.tooLarge(maxBytes);
+            case EntityStreamException broken
+            when broken.info().summary().matches(".*chunk.* exceeds .*") ->
+                ApiError.badRequest("a chunk of the body is too large: send smaller chunks, or a Content-Length");
             default -> ApiError.badRequest("the body did not arrive whole: send it again");
         };
     }

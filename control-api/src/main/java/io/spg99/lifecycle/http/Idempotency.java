@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.KeptAnswers;
 import io.spg99.lifecycle.catalog.KeptAnswers.Begun;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -15,7 +16,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** A POST that comes again with the same {@code Idempotency-Key} is answered as the first one was, and does nothing. */
 final class Idempotency {
 
-    private static final String HEADER = "Idempotency-Key";
+    static final String HEADER = "Idempotency-Key";
     private static final Pattern VALID = Pattern.compile("[!-~]{1,255}");
 
     private final KeptAnswers answers;
@@ -30,22 +31,35 @@ final class Idempotency {
                 || request.header(HEADER).isEmpty()) {
             return handler.get();
         }
-        String word = request.header(HEADER).get();
-        if (!VALID.matcher(word).matches()) {
-            throw ApiError.badField(HEADER, "header \"" + HEADER + "\" must have 1 to 255 visible ASCII characters");
-        }
+        String word = key(request).orElseThrow();
         String all =
                 request.http().getUri().getPathString() + "\n" + request.body().text();
         return answers.begin(request.key(), word, all).thenCompose(begun -> switch (begun) {
             case Begun.First first -> first(request, word, handler);
-            case Begun.Running running ->
-                throw ApiError.unavailable(
-                        "the first request with this Idempotency-Key still runs: try again in a moment");
-            case Begun.Different different ->
-                throw ApiError.conflict("this Idempotency-Key was used for another request: take a new one for each");
+            case Begun.Running running -> throw stillRuns();
+            case Begun.Different different -> throw usedForAnother();
+            // Only requests for SQL are left so, and this is none.
+            case Begun.Unanswered unanswered -> throw usedForAnother();
             case Begun.Answered answered ->
                 CompletableFuture.completedStage(Responses.text(StatusCodes.get(answered.status()), answered.body()));
         });
+    }
+
+    /** @throws ApiError if the header is there and malformed */
+    static Optional<String> key(ApiRequest request) {
+        Optional<String> key = request.header(HEADER);
+        if (key.isPresent() && !VALID.matcher(key.get()).matches()) {
+            throw ApiError.badField(HEADER, "header \"" + HEADER + "\" must have 1 to 255 visible ASCII characters");
+        }
+        return key;
+    }
+
+    static ApiError stillRuns() {
+        return ApiError.unavailable("the first request with this Idempotency-Key still runs: try again in a moment");
+    }
+
+    static ApiError usedForAnother() {
+        return ApiError.conflict("this Idempotency-Key was used for another request: take a new one for each");
     }
 
     /** An answer that may be another one next time is not kept. */

@@ -49,6 +49,17 @@ final class Responses {
         return allowed == null ? response : response.addHeader(RawHeader.create("Allow", allowed.toString()));
     }
 
+    /** For a request that is answered while its work may still go on. */
+    static HttpResponse outcomeUnknown(String cause) {
+        Map<String, Object> body = new LinkedHashMap<>();
+        body.put("error", "Unavailable");
+        body.put("message", cause + ", so the outcome is unknown: check what became of the request before you retry");
+        body.put("details", Map.of());
+        body.put("outcome", "unknown");
+        return json(StatusCodes.SERVICE_UNAVAILABLE, body)
+                .addHeader(RawHeader.create("Retry-After", String.valueOf(ApiError.RETRY_AFTER)));
+    }
+
     /** As answers have it. */
     static String write(Object value) {
         try {

@@ -1,20 +1,14 @@
 package io.spg99.lifecycle.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
-import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.sql.SqlStatement;
 import io.spg99.lifecycle.sql.SqlWork;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
@@ -39,50 +33,47 @@ final class SqlBody {
             "RepeatableRead", "REPEATABLE READ",
             "Serializable", "SERIALIZABLE");
 
-    /** Each takes memory beside its text: a body of nothing but brackets would take many times its size. */
-    private static final int MAX_TOKENS = 1_000_000;
-
-    /** Digits stay as they were sent. */
-    private static final ObjectReader READER = Json.MAPPER
-            .reader()
-            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .with(Json.MAPPER
-                    .getFactory()
-                    .rebuild()
-                    .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxTokenCount(MAX_TOKENS)
-                            .build())
-                    .build());
+    private static final String RAW_TEXT = "Neon-Raw-Text-Output";
+    private static final String ARRAY_MODE = "Neon-Array-Mode";
 
     private final ApiRequest request;
     private final JsonNode body;
 
     SqlBody(ApiRequest request, byte[] json) {
         this.request = request;
-        try {
-            this.body = READER.readTree(json);
-        } catch (StreamConstraintsException e) {
-            throw ApiError.badRequest("the body has too many values, or one inside too many others: send it in parts");
-        } catch (JsonProcessingException e) {
-            throw ApiError.badRequest("the body is not valid JSON: send {\"query\": \"SELECT 1\", \"params\": []}");
-        } catch (IOException e) {
-            throw ApiError.badRequest("the body is not valid UTF-8: send JSON in UTF-8");
+        this.body = SqlJson.read(json);
+        List<String> forms =
+                Stream.of(QUERY, QUERIES, SCRIPT).filter(body::hasNonNull).toList();
+        if (forms.size() > 1) {
+            throw ApiError.badField(
+                    forms.getLast(), "the body has " + String.join(" and ", forms) + ": send only one of these fields");
         }
     }
 
+    /** All that decides what runs and how it is answered. */
+    String identity() {
+        return header(RAW_TEXT) + " " + header(ARRAY_MODE) + " " + begin() + "\n" + body;
+    }
+
     SqlWork work() {
-        boolean rawText = header("Neon-Raw-Text-Output");
-        boolean arrayMode = header("Neon-Array-Mode");
-        if (!body.path(QUERIES).isMissingNode()) {
-            if (!body.path(QUERIES).isArray()) {
-                throw ApiError.badField(QUERIES, "field \"queries\" must be an array of {\"query\", \"params\"}");
-            }
-            checkCount(QUERIES, body.path(QUERIES).size());
-            List<SqlStatement> statements = new ArrayList<>();
-            body.path(QUERIES).forEach(query -> statements.add(statement(query)));
-            return SqlWork.transaction(begin(), statements, rawText, arrayMode);
+        if (body.path(QUERIES).isMissingNode()) {
+            return SqlWork.single(statement(body), header(RAW_TEXT), header(ARRAY_MODE));
         }
-        return SqlWork.single(statement(body), rawText, arrayMode);
+        if (!body.path(QUERIES).isArray()) {
+            throw ApiError.badField(QUERIES, "field \"queries\" must be an array of {\"query\", \"params\"}");
+        }
+        checkCount(QUERIES, body.path(QUERIES).size());
+        List<SqlStatement> statements = new ArrayList<>();
+        body.path(QUERIES).forEach(query -> statements.add(statement(query)));
+        for (int i = 0; i < statements.size() - 1; i++) {
+            if (statements.get(i).endsTransaction()) {
+                throw ApiError.badField(
+                        QUERIES,
+                        "statement " + (i + 1) + " of \"queries\" would end their transaction before the others have"
+                                + " run: remove it, or send one request for each transaction");
+            }
+        }
+        return SqlWork.transaction(begin(), statements, header(RAW_TEXT), header(ARRAY_MODE));
     }
 
     /** Several statements in one text, for who reads the results one after the other; empty if it is not asked for that. */
@@ -91,20 +82,37 @@ final class SqlBody {
         if (script.isMissingNode()) {
             return Optional.empty();
         }
-        JsonNode maxRows = body.path(MAX_ROWS);
         if (!script.isTextual()) {
             throw ApiError.badField(SCRIPT, "field \"script\" must be a string");
         }
-        if (!maxRows.isMissingNode()
-                && !(maxRows.isInt() && maxRows.intValue() >= 1 && maxRows.intValue() <= MAX_MAX_ROWS)) {
-            throw ApiError.badField(MAX_ROWS, "field \"max_rows\" must be a number from 1 to " + MAX_MAX_ROWS);
-        }
-        SqlWork work = SqlWork.script(script.textValue(), maxRows.asInt(DEFAULT_MAX_ROWS));
+        SqlWork work = SqlWork.script(sendable(SCRIPT, script.textValue()), maxRows());
         if (work.turns().isEmpty()) {
             throw ApiError.badField(SCRIPT, "field \"script\" has no statement in it");
         }
         checkCount(SCRIPT, work.turns().size());
         return Optional.of(work);
+    }
+
+    private int maxRows() {
+        if (!body.has(MAX_ROWS)) {
+            return DEFAULT_MAX_ROWS;
+        }
+        String number = body.path(MAX_ROWS).toString();
+        if (!number.matches("[1-9][0-9]{0,8}") || Integer.parseInt(number) > MAX_MAX_ROWS) {
+            throw ApiError.badField(MAX_ROWS, "field \"max_rows\" must be a number from 1 to " + MAX_MAX_ROWS);
+        }
+        return Integer.parseInt(number);
+    }
+
+    /** A zero would end the text early in PostgreSQL's protocol, and half a surrogate pair would arrive as "?". */
+    private static String sendable(String field, String text) {
+        if (text.codePoints().anyMatch(c -> c == 0 || Character.getType(c) == Character.SURROGATE)) {
+            throw ApiError.badField(
+                    field,
+                    "field \"" + field + "\" has a zero character or half of a surrogate pair, which PostgreSQL's text"
+                            + " cannot hold: remove it, or send the value as bytea");
+        }
+        return text;
     }
 
     private static void checkCount(String field, int statements) {
@@ -162,29 +170,45 @@ final class SqlBody {
             throw ApiError.badField(PARAMS, "field \"params\" has more values than a statement can take: 65535");
         }
         return new SqlStatement(
-                query.textValue(),
+                sendable(QUERY, query.textValue()),
                 StreamSupport.stream(params.spliterator(), false)
-                        .map(SqlBody::text)
+                        .map(SqlBody::parameter)
                         .toList(),
                 0,
                 true);
     }
 
     /** As PostgreSQL reads it; empty for NULL. */
-    private static Optional<String> text(JsonNode value) {
+    private static Optional<String> parameter(JsonNode value) {
         if (value.isNull()) {
             return Optional.empty();
         }
-        return Optional.of(value.isArray() ? array(value) : value.isObject() ? value.toString() : value.asText());
+        return Optional.of(value.isArray() ? array(value, new StringBuilder()).toString() : text(value));
     }
 
-    private static String array(JsonNode values) {
-        return StreamSupport.stream(values.spliterator(), false)
-                .map(value -> value.isArray()
-                        ? array(value)
-                        : text(value)
-                                .map(text -> "\"" + text.replace("\\", "\\\\").replace("\"", "\\\"") + "\"")
-                                .orElse("NULL"))
-                .collect(Collectors.joining(",", "{", "}"));
+    private static String text(JsonNode value) {
+        if (value.isTextual() && value.textValue().indexOf(0) >= 0) {
+            // PostgreSQL refuses a zero in a parameter with its own error.
+            return value.textValue();
+        }
+        return sendable(PARAMS, value.isTextual() ? value.textValue() : value.toString());
+    }
+
+    private static StringBuilder array(JsonNode values, StringBuilder out) {
+        out.append('{');
+        for (int i = 0; i < values.size(); i++) {
+            JsonNode value = values.get(i);
+            out.append(i == 0 ? "" : ",");
+            if (value.isArray()) {
+                array(value, out);
+            } else if (value.isNull()) {
+                out.append("NULL");
+            } else {
+                out.append('"')
+                        .append(text(value).replace("\\", "\\\\").replace("\"", "\\\""))
+                        .append('"');
+            }
+        }
+        return out.append('}');
     }
 }

@@ -2,19 +2,21 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.sql.SqlEgress;
 import io.spg99.lifecycle.sql.SqlLogin;
-import io.spg99.lifecycle.sql.SqlOutcome;
 import io.spg99.lifecycle.sql.SqlRequest;
 import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
+import io.spg99.lifecycle.sql.SqlWork;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
@@ -31,8 +33,7 @@ import org.apache.pekko.http.javadsl.model.ws.WebSocketUpgrade;
 import org.apache.pekko.stream.Materializer;
 import org.apache.pekko.stream.SystemMaterializer;
 import org.apache.pekko.stream.javadsl.Flow;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import scala.jdk.javaapi.DurationConverters;
 
 /**
  * SQL over HTTP, for functions at the edge, browsers and the Console. Who names a user and his password in the request is that user; who
@@ -40,24 +41,24 @@ import org.slf4j.LoggerFactory;
  */
 final class SqlRoutes {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SqlRoutes.class);
-
     /** Of a WebSocket that is silent; less than what servers and proxies wait for. */
     static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
 
-    /** More than the limit of what runs, which has the better answer. */
-    private static final Duration LATER = Duration.ofSeconds(10);
+    /** Beyond the time limit: enough to learn what became of a cancelled statement, and to store the answer. */
+    private static final Duration LATER = Duration.ofSeconds(30);
 
     /** Any page may ask, as it must have a password or key to send: cookies do not count here. */
     private static final List<HttpHeader> FOR_ANY_ORIGIN =
             List.of(RawHeader.create("Access-Control-Allow-Origin", "*"));
 
+    private final ApiServices services;
     private final Catalog catalog;
     private final SqlRunner runner;
     private final Materializer materializer;
     private final AtomicInteger tunnels = new AtomicInteger();
 
     private SqlRoutes(ApiServices services, SqlRunner runner, Materializer materializer) {
+        this.services = services;
         this.catalog = services.catalog();
         this.runner = runner;
         this.materializer = materializer;
@@ -80,7 +81,7 @@ final class SqlRoutes {
         return List.of(
                 Route.of(HttpMethods.POST, "/sql", this::runAsNamed)
                         .open()
-                        .body(List.of(SqlBody.QUERY, SqlBody.PARAMS, SqlBody.QUERIES))
+                        .body(List.of(SqlBody.QUERY, SqlBody.PARAMS, SqlBody.QUERIES, SqlBody.READ_ONLY))
                         .raw(),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
                         .needs(Permission.CAN_CREATE_DB)
@@ -120,12 +121,8 @@ final class SqlRoutes {
                                 ConnectionString.HEADER,
                                 "header \"" + ConnectionString.HEADER
                                         + "\" is missing: send the database's DSN in it"))))
-                .whenComplete((login, failure) -> {
-                    if (failure != null) {
-                        request.http().discardEntityBytes(materializer);
-                    }
-                })
-                .thenCompose(login -> run(request, login, body -> new SqlRequest(login, body.work())))
+                .exceptionallyCompose(failure -> refuse(request, failure))
+                .thenCompose(login -> run(request, login, SqlBody::work))
                 .exceptionally(failure -> Responses.error(HttpApi.error(request.http(), HttpApi.cause(failure))))
                 .thenApply(response -> response.addHeaders(FOR_ANY_ORIGIN));
     }
@@ -140,71 +137,59 @@ final class SqlRoutes {
                                 Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
                         .orElseThrow(() ->
                                 ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are")))
-                .whenComplete((login, failure) -> {
-                    if (failure != null) {
-                        request.http().discardEntityBytes(materializer);
-                    }
-                })
-                .thenCompose(login -> run(
-                        request,
-                        login,
-                        body -> new SqlRequest(
-                                body.isReadOnly() ? login.with("default_transaction_read_only", "on") : login,
-                                body.script().orElseGet(body::work))));
+                .exceptionallyCompose(failure -> refuse(request, failure))
+                .thenCompose(login -> run(request, login, body -> body.script().orElseGet(body::work)));
     }
 
-    private CompletionStage<HttpResponse> run(
-            ApiRequest request, SqlLogin login, Function<SqlBody, SqlRequest> reader) {
+    private CompletionStage<HttpResponse> run(ApiRequest request, SqlLogin login, Function<SqlBody, SqlWork> reader) {
         HttpRequest http = request.http();
         SqlSettings settings = runner.settings();
+        Duration longest = settings.timeLimit().plus(LATER);
         http.getHeader(TimeoutAccess.class)
                 .ifPresent(header -> header.timeoutAccess()
-                        .updateTimeout(settings.timeLimit().plus(LATER)));
+                        .update(
+                                DurationConverters.toScala(longest),
+                                late -> Responses.outcomeUnknown("the request was not answered in time")));
+        SqlIdempotency idempotency = new SqlIdempotency(catalog.answers(), request);
         // One that does not say how long it is may be as long as any.
         long bytes = http.entity().getContentLengthOption().orElse(settings.maxRequestBytes());
         if (bytes > settings.maxRequestBytes()) {
-            http.discardEntityBytes(materializer);
-            throw ApiError.tooLarge(settings.maxRequestBytes());
+            return refuse(request, ApiError.tooLarge(settings.maxRequestBytes()));
         }
-        return runner.run(
-                        login.user(),
-                        bytes,
-                        () -> HttpApi.read(http, settings.maxRequestBytes(), materializer)
-                                .thenApply(body -> reader.apply(new SqlBody(request, body.toArray()))),
-                        ClientGone.of(http))
-                .thenApply(outcome -> answer(http, outcome));
+        SqlEgress egress = new SqlEgress(services.apiMark(), services.meter());
+        AtomicBoolean admitted = new AtomicBoolean();
+        Supplier<CompletionStage<SqlRequest>> read = () -> {
+            admitted.set(true);
+            return HttpApi.read(http, settings.maxRequestBytes(), materializer).thenCompose(json -> {
+                SqlBody body = new SqlBody(request, json.toArray());
+                SqlLogin as = body.isReadOnly() ? login.with("default_transaction_read_only", "on") : login;
+                SqlRequest asked = new SqlRequest(as, reader.apply(body), egress);
+                return idempotency.claim(body, longest).thenApply(first -> asked);
+            });
+        };
+        CompletableFuture<Void> gone = ClientGone.of(http).toCompletableFuture();
+        return runner.run(login.user(), bytes, read, gone)
+                .thenCompose(outcome -> admitted.get()
+                        ? idempotency.settle(outcome, SqlResponses.of(outcome, settings))
+                        : HttpApi.discard(http, materializer).thenApply(done -> SqlResponses.of(outcome, settings)))
+                .exceptionallyCompose(failure -> HttpApi.cause(failure) instanceof SqlIdempotency.Repeated repeated
+                        ? chargeRepetition(request, egress).thenApply(charged -> repeated.response())
+                        : CompletableFuture.failedStage(failure))
+                .thenApply(response -> gone.isDone() ? response : SqlResponses.counted(response, egress));
     }
 
-    private HttpResponse answer(HttpRequest request, SqlOutcome outcome) {
-        SqlSettings settings = runner.settings();
-        return switch (outcome) {
-            case SqlOutcome.Answered answered -> Responses.json(StatusCodes.OK, answered.json());
-            case SqlOutcome.Failed failed -> {
-                Map<String, Object> body = new LinkedHashMap<>(failed.error());
-                body.put("error", "SqlError");
-                body.put("details", Map.of());
-                yield Responses.json(StatusCodes.BAD_REQUEST, body);
-            }
-            case SqlOutcome.Lost lost -> {
-                LOG.warn("SQL over HTTP: the Gateway is away: {}", lost.why());
-                throw ApiError.unavailable(
-                        "the connection to the database was lost: see what became of the statement, then try again");
-            }
-            case SqlOutcome.Limited.ANSWER_TOO_LARGE -> throw ApiError.answerTooLarge(settings.maxAnswerBytes());
-            case SqlOutcome.Limited.OUT_OF_TIME ->
-                throw ApiError.timeout("the statement was cancelled after "
-                        + settings.timeLimit().toSeconds()
-                        + " s: for what takes longer, connect with a driver of PostgreSQL");
-            case SqlOutcome.Limited.TOO_MANY_OF_USER -> {
-                request.discardEntityBytes(materializer);
-                throw ApiError.tooMany("this user has " + settings.maxRunningPerUser()
-                        + " requests under way, no more are possible: wait for their answers");
-            }
-            case SqlOutcome.Limited.TOO_MANY, SqlOutcome.Limited.NO_MEMORY -> {
-                request.discardEntityBytes(materializer);
-                throw ApiError.tooMany("too much is under way here: try again in a moment");
-            }
-        };
+    /** For a request whose body has not been read. */
+    private <T> CompletionStage<T> refuse(ApiRequest request, Throwable failure) {
+        return HttpApi.discard(request.http(), materializer)
+                .thenCompose(done -> CompletableFuture.failedStage(failure));
+    }
+
+    /** A kept answer is egress too. No Gateway has named its database, so the catalog is asked. */
+    private CompletionStage<Void> chargeRepetition(ApiRequest request, SqlEgress egress) {
+        return TenantRoutes.find(catalog, request)
+                .thenCompose(tenant -> catalog.databases().find(tenant.id(), request.path("database")))
+                .thenAccept(found -> found.ifPresent(
+                        database -> egress.chargeTo(database.spec().databaseId())));
     }
 
     /** PostgreSQL's protocol in binary messages, for {@code Pool} and {@code Client} of the same package. */

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.FrameDecoder;
+import io.spg99.gateway.wire.Protocol;
 import java.util.Optional;
 import org.apache.pekko.util.ByteString;
 
@@ -15,6 +16,9 @@ final class BackendMessages {
 
     private final FrameDecoder frames;
 
+    /** What is still to come of a message that is skipped. */
+    private long skipping;
+
     /** @param maxBytes of one message */
     BackendMessages(int maxBytes) {
         this.frames = new FrameDecoder(maxBytes);
@@ -23,6 +27,43 @@ final class BackendMessages {
     void add(ByteString bytes) {
         buffer.discardReadBytes();
         bytes.getByteBuffers().forEach(buffer::writeBytes);
+        dropSkipped();
+    }
+
+    /** The length of the next message without its type; 0 until its header is there. */
+    int nextBytes() {
+        return buffer.readableBytes() < Protocol.HEADER_BYTES ? 0 : buffer.getInt(buffer.readerIndex() + 1);
+    }
+
+    /** The type of the next message, whose header must be there. */
+    byte nextType() {
+        return buffer.getByte(buffer.readerIndex());
+    }
+
+    /** Drops the next message as it arrives. Its header must be there. */
+    void skip() {
+        skipping = nextBytes() + 1L;
+        dropSkipped();
+    }
+
+    private void dropSkipped() {
+        int bytes = (int) Math.min(skipping, buffer.readableBytes());
+        buffer.skipBytes(bytes);
+        skipping -= bytes;
+    }
+
+    /** The first {@code bytes} of the next message, a longer error or notice, once they are there. Drops the rest. */
+    Optional<FrameDecoder.Frame> nextReportCutTo(int bytes) {
+        if (buffer.readableBytes() < bytes) {
+            return Optional.empty();
+        }
+        ByteBuf body = Unpooled.buffer(bytes)
+                .writeBytes(buffer, buffer.readerIndex() + Protocol.HEADER_BYTES, bytes - Protocol.HEADER_BYTES)
+                // The ends of the field that was cut, and of the list of fields.
+                .writeZero(2);
+        FrameDecoder.Frame frame = new FrameDecoder.Frame(nextType(), body);
+        skip();
+        return Optional.of(frame);
     }
 
     /**

@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.util.ByteString;
@@ -36,6 +37,8 @@ final class ResultJson {
     private List<Field> fields = List.of();
     private boolean hasFields;
     private int rows;
+    /** The rows that the statement produced beyond those that are shown; empty if it did not reach the row limit. */
+    private OptionalLong skippedRows = OptionalLong.empty();
 
     ResultJson(SqlWork.Form form) {
         this.form = form;
@@ -116,16 +119,21 @@ final class ResultJson {
         }
     }
 
+    /** @param moveTag of the MOVE that passed the remaining rows */
+    void skipped(String moveTag) {
+        skippedRows = OptionalLong.of(Long.parseLong(moveTag.substring(moveTag.indexOf(' ') + 1)));
+    }
+
     /**
-     * @param tag   as PostgreSQL names what it has done; empty if there are more rows than were asked for
+     * @param tag   as PostgreSQL names what it has done
      * @param nanos that it took
      */
-    ByteString end(Optional<String> tag, long nanos) throws IOException {
+    ByteString end(String tag, long nanos) throws IOException {
         if (!hasFields) {
             fields(List.of());
         }
         json.writeEndArray();
-        Matcher parts = TAG.matcher(tag.orElse("SELECT " + rows));
+        Matcher parts = TAG.matcher(tag);
         String command = parts.matches() ? parts.group("command") : "";
         // As node-postgres has it: one word.
         json.writeStringField("command", form.isScript() ? command : command.split(" ", 2)[0]);
@@ -133,13 +141,15 @@ final class ResultJson {
                 ? Optional.empty()
                 : Optional.ofNullable(parts.group("rows")).or(() -> Optional.ofNullable(parts.group("oid")));
         if (count.isPresent()) {
-            json.writeNumberField("rowCount", Long.parseLong(count.get()));
+            // The tag of a statement that was executed in steps counts only the rows of the last step.
+            json.writeNumberField(
+                    "rowCount", skippedRows.isPresent() ? rows + skippedRows.getAsLong() : Long.parseLong(count.get()));
         } else {
             json.writeNullField("rowCount");
         }
         json.writeBooleanField("rowAsArray", form.arrayMode());
         if (form.isScript()) {
-            json.writeBooleanField("truncated", tag.isEmpty());
+            json.writeBooleanField("truncated", skippedRows.orElse(0) > 0);
             json.writeNumberField("milliseconds", nanos / 1e6);
         }
         json.writeEndObject();

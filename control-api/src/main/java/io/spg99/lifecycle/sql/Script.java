@@ -39,16 +39,24 @@ final class Script {
         return script.statements;
     }
 
+    /** The first words, quoted names, literals and signs of the text, as they are written, without semicolons. */
+    static List<String> firstTokens(String text, int count) {
+        Script script = new Script(text);
+        List<String> tokens = new ArrayList<>();
+        while (tokens.size() < count && script.skipToToken()) {
+            int start = script.at;
+            script.readToken(text.charAt(start));
+            if (text.charAt(start) != ';') {
+                tokens.add(text.substring(start, script.at));
+            }
+        }
+        return tokens;
+    }
+
     private void read() {
-        while (at < text.length() && statements.size() <= SqlWork.MAX_STATEMENTS) {
+        while (statements.size() <= SqlWork.MAX_STATEMENTS && skipToToken()) {
             char c = text.charAt(at);
-            if (Character.isWhitespace(c)) {
-                at++;
-            } else if (text.startsWith("--", at)) {
-                at = after("\n", at + 2);
-            } else if (text.startsWith("/*", at)) {
-                skipComment();
-            } else if (c == ';' && parentheses == 0 && blocks == 0) {
+            if (c == ';' && parentheses == 0 && blocks == 0) {
                 end();
                 at++;
             } else {
@@ -57,6 +65,24 @@ final class Script {
             }
         }
         end();
+    }
+
+    /** Skips white space and comments, and returns whether a token follows. */
+    private boolean skipToToken() {
+        while (at < text.length()) {
+            if (Character.isWhitespace(text.charAt(at))) {
+                at++;
+            } else if (text.startsWith("--", at)) {
+                while (at < text.length() && text.charAt(at) != '\n' && text.charAt(at) != '\r') {
+                    at++;
+                }
+            } else if (text.startsWith("/*", at)) {
+                skipComment();
+            } else {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void end() {
@@ -149,6 +175,7 @@ final class Script {
     }
 
     private void skipComment() {
+        int start = at;
         int depth = 0;
         do {
             if (text.startsWith("/*", at)) {
@@ -161,6 +188,10 @@ final class Script {
                 at++;
             }
         } while (depth > 0 && at < text.length());
+        if (depth > 0 && begin < 0) {
+            // A comment without an end may hide statements. It is sent, so that PostgreSQL reports it.
+            begin = start;
+        }
     }
 
     /** What has no end goes on to the end of the text: PostgreSQL says so. */

@@ -7,6 +7,13 @@ import java.util.Map;
 /** Errors of PostgreSQL as JSON has them: the names that node-postgres gives their fields. */
 public final class SqlErrors {
 
+    /** The field that an error has if its statement may have committed something. Its value is {@code unknown}. */
+    public static final String OUTCOME = "outcome";
+
+    static final String UNKNOWN = "unknown";
+    static final String RESOLUTION_UNKNOWN = "08007";
+    static final String CHECK_FIRST = "Check the data before you retry.";
+
     private static final Map<Character, String> NAMES = new LinkedHashMap<>();
 
     static {
@@ -33,6 +40,19 @@ public final class SqlErrors {
 
     static Report report(String sqlState, String message) {
         return new Report(true, Map.of('V', "ERROR", 'C', sqlState, 'M', message));
+    }
+
+    /** The error for a commit that was requested and neither confirmed nor refused. */
+    public static Map<String, String> outcomeUnknown(String cause) {
+        Map<String, String> json = json(
+                report(
+                        RESOLUTION_UNKNOWN,
+                        "the outcome is unknown: the transaction may or may not have been committed"),
+                0);
+        json.put("detail", "Cause: " + cause + ".");
+        json.put("hint", CHECK_FIRST);
+        json.put(OUTCOME, UNKNOWN);
+        return json;
     }
 
     /** @param offset of the statement in the text that its author knows, in characters */

@@ -1,325 +1,139 @@
 package io.spg99.lifecycle.sql;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.netty.buffer.ByteBuf;
 import io.spg99.gateway.wire.BackendMessage;
-import io.spg99.gateway.wire.BackendMessage.Bare;
-import io.spg99.gateway.wire.BackendMessage.Report;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.FrameDecoder;
-import io.spg99.lifecycle.model.Json;
+import io.spg99.gateway.wire.Protocol;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.util.ByteString;
-import org.apache.pekko.util.ByteStringBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The PostgreSQL protocol exchange of one SQL request with the Gateway: bytes in, bytes out. It belongs to one stream;
- * other threads may call only {@link #key} and {@link #outcome}.
- *
- * <pre>
- * login, ReadyForQuery
- * for each turn: Parse Bind Describe Execute, for each of its statements; Sync    results, ReadyForQuery
- * Terminate
- * </pre>
+ * The PostgreSQL protocol exchange of one SQL request with the Gateway: bytes in, bytes out. It logs in and finds the
+ * messages, and {@link SqlRun} runs the statements. The methods are synchronized, because timers and the HTTP
+ * connection stop an exchange from their own threads.
  */
 final class SqlExchange {
 
-    /** Notices of one request that are told; a loop may raise any number. */
-    private static final int MAX_NOTICES = 200;
-
-    private static final Report NO_COPY =
-            SqlErrors.report("0A000", "COPY needs a connection of PostgreSQL: use psql or a driver");
-
-    private static final ByteString SILENCE = ByteString.emptyByteString();
-
-    private enum Phase {
-        LOGIN,
-        /** Logged in; the database may have to wake. */
-        WAKING,
-        RUNNING,
-        OVER
-    }
+    /**
+     * A longer message is not simply buffered: a row must fit into the answer, an error or notice is cut, and anything
+     * else is skipped. The description of the widest possible result is shorter.
+     */
+    private static final int LARGE_MESSAGE_BYTES = 256 * 1024;
 
     private final SqlLogin as;
-    private final SqlWork work;
-    private final SqlSettings settings;
-    private final SqlSlots.Slot slot;
+    private final SqlEgress egress;
     private final ClientLogin login;
-    private final BackendMessages messages;
+    private final SqlRun run;
+    private final BackendMessages messages = new BackendMessages(Integer.MAX_VALUE - 1);
     private final CompletableFuture<SqlOutcome> outcome = new CompletableFuture<>();
-    private final List<ByteString> results = new ArrayList<>();
-    private final List<Map<String, String>> notices = new ArrayList<>();
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
-    private Phase phase = Phase.LOGIN;
-    private volatile BackendMessage.@Nullable Key key;
-
-    /** Of the turn that runs, and of the statement in it whose result comes. */
-    private int turn = -1;
-
-    private int statement;
-    private long begun;
-    private @Nullable ResultJson result;
-    private int resultBytes;
-    private @Nullable Report error;
-    private int errorOffset;
-    private long answerBytes;
+    private boolean loggedIn;
+    private Optional<BackendMessage.Key> key = Optional.empty();
 
     SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
-        this.as = request.as();
-        this.work = request.work();
-        this.settings = settings;
-        this.slot = slot;
+        this.egress = request.egress();
+        this.as = egress.announceIn(request.as());
         this.login = new ClientLogin(as.password());
-        this.messages = new BackendMessages((int) Math.min(settings.maxAnswerBytes(), Integer.MAX_VALUE / 2));
+        this.run = new SqlRun(
+                request.work(), new SqlAnswer(request.work().form(), settings, slot), () -> stopped.complete(null));
     }
 
-    /** What ends it before its time; empty until the Gateway has told. */
-    Optional<BackendMessage.Key> key() {
-        return Optional.ofNullable(key);
+    /** The key for cancel requests; empty until the Gateway has sent it. */
+    synchronized Optional<BackendMessage.Key> key() {
+        return key;
     }
 
     CompletionStage<SqlOutcome> outcome() {
         return outcome.minimalCompletionStage();
     }
 
-    /** Also after it was given up. */
-    boolean isAnswered() {
-        return outcome.isDone();
+    /** Completes when the statement that runs must be cancelled. */
+    CompletionStage<Void> stopped() {
+        return stopped.minimalCompletionStage();
     }
 
-    /** Whether there is nothing more to hear. */
     boolean isOver() {
-        return phase == Phase.OVER;
+        return outcome.isDone();
     }
 
     ByteString begin() {
         return GatewayConnector.bytes(out -> ClientMessages.startup(out, as.startup()));
     }
 
-    /** @return what to say now; may be nothing */
-    ByteString hear(ByteString bytes) {
+    /** The outcome follows when PostgreSQL has said what became of the statement, or when the connection ends. */
+    synchronized void stop(Failure reason) {
+        run.stop(reason);
+    }
+
+    /** @param failure null if the connection was closed in order */
+    synchronized void lost(@Nullable Throwable failure) {
+        run.lost(failure == null ? "the connection was closed" : failure.toString());
+        run.outcome().ifPresent(outcome::complete);
+    }
+
+    /** @return what to send now; may be nothing */
+    synchronized ByteString hear(ByteString bytes) {
         messages.add(bytes);
-        ByteStringBuilder answer = new ByteStringBuilder();
+        ByteString reply = GatewayConnector.bytes(this::hearAll);
+        run.outcome().ifPresent(outcome::complete);
+        return reply;
+    }
+
+    private void hearAll(ByteBuf out) {
         try {
-            while (phase != Phase.OVER) {
-                Optional<FrameDecoder.Frame> frame = messages.next();
+            while (run.outcome().isEmpty()) {
+                Optional<FrameDecoder.Frame> frame = next();
                 if (frame.isEmpty()) {
-                    break;
+                    return;
                 }
-                answer.append(hear(BackendMessage.read(frame.get())));
+                hear(frame.get(), out);
             }
         } catch (TooLargeException e) {
-            end(SqlOutcome.Limited.ANSWER_TOO_LARGE);
+            run.lost("the Gateway sent a message with an invalid length");
         } catch (IOException e) {
-            throw new IllegalStateException("result not written as JSON", e);
+            throw new IllegalStateException("a result was not written as JSON", e);
         }
-        return answer.result();
+        ClientMessages.terminate(out);
     }
 
-    /** Only the answer to a script has a place for notices. */
-    private void keep(Report notice) throws TooLargeException {
-        if (work.form().isScript() && notices.size() < MAX_NOTICES) {
-            Map<String, String> json = SqlErrors.json(notice, 0);
-            notices.add(json);
-            hold(json.values().stream().mapToLong(String::length).sum());
-        }
-    }
-
-    private ByteString hear(BackendMessage message) throws TooLargeException, IOException {
-        if (message instanceof BackendMessage.Key told) {
-            key = told;
-            return SILENCE;
-        }
-        if (message instanceof Report report && !report.error()) {
-            keep(report);
-            return SILENCE;
-        }
-        return switch (phase) {
-            case LOGIN -> logIn(message);
-            case WAKING, RUNNING -> run(message);
-            case OVER -> SILENCE;
-        };
-    }
-
-    private ByteString logIn(BackendMessage message) {
-        return switch (login.hear(message)) {
-            case ClientLogin.Say say -> say.message();
-            case ClientLogin.Refused refused -> {
-                error = refused.why();
-                yield finish();
+    private Optional<FrameDecoder.Frame> next() throws TooLargeException {
+        while (messages.nextBytes() > LARGE_MESSAGE_BYTES) {
+            byte type = messages.nextType();
+            if (type == Protocol.ERROR_RESPONSE || type == Protocol.NOTICE_RESPONSE) {
+                return messages.nextReportCutTo(LARGE_MESSAGE_BYTES);
             }
-            case ClientLogin.Bare.LOGGED_IN -> {
-                phase = Phase.WAKING;
-                yield SILENCE;
+            if (type == Protocol.DATA_ROW && run.admits(messages.nextBytes())) {
+                break;
             }
-            case ClientLogin.Bare.LISTEN -> SILENCE;
-        };
-    }
-
-    private ByteString run(BackendMessage message) throws TooLargeException, IOException {
-        switch (message) {
-            case BackendMessage.Fields fields -> {
-                result().fields(fields.fields());
-                holdResult(result().size());
-            }
-            case BackendMessage.Row row -> {
-                result().row(row);
-                holdResult(result().size());
-            }
-            case BackendMessage.Complete complete -> endStatement(Optional.of(complete.tag()));
-            case Bare.EMPTY_QUERY -> endStatement(Optional.of(""));
-            case Bare.SUSPENDED -> endStatement(Optional.empty());
-            case Bare.COPY_IN -> {
-                fail(NO_COPY);
-                return GatewayConnector.bytes(out -> {
-                    ClientMessages.copyFail(out, "not over HTTP");
-                    // The one before was for the data that did not come.
-                    ClientMessages.sync(out);
-                });
-            }
-            case Bare.COPY_OUT -> {
-                // Only the end of the connection ends that.
-                fail(NO_COPY);
-                return finish();
-            }
-            case Report failure -> {
-                fail(failure);
-                if (phase == Phase.WAKING || failure.field('V').equals("FATAL")) {
-                    return finish();
-                }
-            }
-            case BackendMessage.Ready ready -> {
-                return next();
-            }
-            case BackendMessage.Authentication authentication -> {}
-            case BackendMessage.Key told -> {}
-            case Bare.NO_DATA, Bare.OTHER -> {}
+            messages.skip();
         }
-        return SILENCE;
+        return messages.next();
     }
 
-    private SqlStatement current() {
-        return work.turns().get(turn).get(statement);
-    }
-
-    private ResultJson result() {
-        ResultJson current = result;
-        if (current == null) {
-            current = new ResultJson(work.form());
-            result = current;
-        }
-        return current;
-    }
-
-    /** @param bytes that it has now */
-    private void holdResult(int bytes) throws TooLargeException {
-        int before = resultBytes;
-        resultBytes = bytes;
-        hold(bytes - before);
-    }
-
-    private void hold(long bytes) throws TooLargeException {
-        answerBytes += bytes;
-        if (answerBytes > settings.maxAnswerBytes()) {
-            throw new TooLargeException();
-        }
-        if (!slot.hold(bytes)) {
-            end(SqlOutcome.Limited.NO_MEMORY);
-        }
-    }
-
-    private void endStatement(Optional<String> tag) throws TooLargeException, IOException {
-        if (current().isAsked()) {
-            ByteString json = result().end(tag, System.nanoTime() - begun);
-            results.add(json);
-            holdResult(json.size());
-        }
-        result = null;
-        resultBytes = 0;
-        statement++;
-    }
-
-    private void fail(Report failure) {
-        if (error == null) {
-            error = failure;
-            errorOffset = turn < 0 ? 0 : current().offset();
-        }
-    }
-
-    private ByteString next() {
-        phase = Phase.RUNNING;
-        if (error != null || turn + 1 == work.turns().size()) {
-            return finish();
-        }
-        turn++;
-        statement = 0;
-        begun = System.nanoTime();
-        return GatewayConnector.bytes(out -> say(out, work.turns().get(turn)));
-    }
-
-    private void say(ByteBuf out, List<SqlStatement> statements) {
-        statements.forEach(next -> ClientMessages.statement(out, next.text(), next.parameters(), work.maxRows()));
-        ClientMessages.sync(out);
-    }
-
-    private ByteString finish() {
-        Report failure = error;
-        end(
-                failure == null || work.form().isScript()
-                        ? new SqlOutcome.Answered(answer(failure))
-                        : new SqlOutcome.Failed(SqlErrors.json(failure, errorOffset)));
-        return GatewayConnector.bytes(ClientMessages::terminate);
-    }
-
-    private void end(SqlOutcome with) {
-        phase = Phase.OVER;
-        outcome.complete(with);
-    }
-
-    private ByteString answer(@Nullable Report failure) {
-        if (!work.form().isList()) {
-            return results.getFirst();
-        }
-        ByteStringBuilder json = new ByteStringBuilder();
-        json.append(ByteString.fromString("{\"results\":["));
-        for (int i = 0; i < results.size(); i++) {
-            json.append(ByteString.fromString(i == 0 ? "" : ",")).append(results.get(i));
-        }
-        json.append(ByteString.fromString("]"));
-        if (work.form().isScript()) {
-            json.append(ByteString.fromString(",\"notices\":" + text(notices) + ",\"error\":"
-                    + (failure == null ? "null" : text(SqlErrors.json(failure, errorOffset)))));
-        }
-        return json.append(ByteString.fromString("}")).result();
-    }
-
-    private static String text(Object value) {
-        try {
-            return Json.MAPPER.writeValueAsString(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("not written as JSON: type=" + value.getClass(), e);
-        }
-    }
-
-    /** The connection has ended: by itself, or because of {@code failure}. */
-    void lost(@Nullable Throwable failure) {
-        Report last = error;
-        if (last != null && phase != Phase.OVER) {
-            finish();
+    private void hear(FrameDecoder.Frame frame, ByteBuf out) throws IOException {
+        // What comes before the key is the Gateway's own, and cannot be from a tenant's server.
+        if (frame.type() == Protocol.PARAMETER_STATUS && loggedIn && key.isEmpty()) {
+            egress.hear(frame.body());
             return;
         }
-        end(new SqlOutcome.Lost(failure == null ? "the connection was closed" : failure.toString()));
-    }
-
-    /** Nobody waits for the answer any more, or not for longer. */
-    void give(SqlOutcome instead) {
-        outcome.complete(instead);
+        BackendMessage message = BackendMessage.read(frame);
+        if (message instanceof BackendMessage.Key told) {
+            key = Optional.of(told);
+        } else if (loggedIn) {
+            run.hear(message, out);
+        } else {
+            switch (login.hear(message)) {
+                case ClientLogin.Say say -> out.writeBytes(say.message().toArray());
+                case ClientLogin.Refused refused -> run.hear(refused.why(), out);
+                case ClientLogin.Bare.LOGGED_IN -> loggedIn = true;
+                case ClientLogin.Bare.LISTEN -> {}
+            }
+        }
     }
 }

@@ -17,7 +17,7 @@ public sealed interface SqlOutcome {
         }
     }
 
-    /** Ended, or not begun, because of a limit of {@link SqlSettings}. */
+    /** Rolled back, or not begun, because of a limit of {@link SqlSettings}. Nothing was committed. */
     enum Limited implements SqlOutcome {
         ANSWER_TOO_LARGE,
         OUT_OF_TIME,
@@ -26,6 +26,6 @@ public sealed interface SqlOutcome {
         NO_MEMORY
     }
 
-    /** The Gateway cannot be reached, or has gone away: what was asked for may have been done. */
+    /** The Gateway cannot be reached, or has gone away. Nothing was committed. */
     record Lost(String why) implements SqlOutcome {}
 }

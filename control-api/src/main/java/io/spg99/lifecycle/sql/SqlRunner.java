@@ -29,6 +29,9 @@ public final class SqlRunner {
     /** For a query to end that was cancelled; then its connection is closed. */
     private static final Duration CANCEL_GRACE = Duration.ofSeconds(5);
 
+    /** A cancel request is repeated, because PostgreSQL ignores one that arrives between two statements. */
+    private static final Duration CANCEL_INTERVAL = Duration.ofSeconds(1);
+
     private final ActorSystem<?> system;
     private final Materializer materializer;
     private final SqlSettings settings;
@@ -98,19 +101,13 @@ public final class SqlRunner {
     private CompletionStage<SqlOutcome> run(SqlRequest request, SqlSlots.Slot slot, CompletionStage<?> abandoned) {
         SqlExchange exchange = new SqlExchange(request, settings, slot);
         Pair<UniqueKillSwitch, CompletionStage<Done>> running = connect(exchange);
+        exchange.stopped().thenRunAsync(() -> cancel(exchange, running), system.executionContext());
         Cancellable limit = system.scheduler()
                 .scheduleOnce(
                         settings.timeLimit(),
-                        () -> {
-                            exchange.give(SqlOutcome.Limited.OUT_OF_TIME);
-                            cancel(exchange, running);
-                        },
+                        () -> exchange.stop(Failure.outOfTime(settings)),
                         system.executionContext());
-        abandoned.whenComplete((gone, failure) -> {
-            if (!exchange.isAnswered()) {
-                cancel(exchange, running);
-            }
-        });
+        abandoned.thenRun(() -> exchange.stop(Failure.CLIENT_GONE));
         running.second().whenComplete((done, failure) -> {
             limit.cancel();
             exchange.lost(failure);
@@ -144,8 +141,14 @@ public final class SqlRunner {
             return;
         }
         gateway.cancel(key.get());
+        Cancellable again = system.scheduler()
+                .scheduleWithFixedDelay(
+                        CANCEL_INTERVAL, CANCEL_INTERVAL, () -> gateway.cancel(key.get()), system.executionContext());
         Cancellable grace =
                 system.scheduler().scheduleOnce(CANCEL_GRACE, running.first()::shutdown, system.executionContext());
-        running.second().whenComplete((done, failure) -> grace.cancel());
+        running.second().whenComplete((done, failure) -> {
+            again.cancel();
+            grace.cancel();
+        });
     }
 }

@@ -16,6 +16,11 @@ public record SqlStatement(String text, List<Optional<String>> parameters, int o
         parameters = List.copyOf(parameters);
     }
 
+    /** Whether it is COMMIT, ROLLBACK or PREPARE TRANSACTION, in any spelling. */
+    public boolean endsTransaction() {
+        return StatementKind.of(text).endsTransaction();
+    }
+
     /** One that nobody asked for, but that those that were asked for need. */
     static SqlStatement around(String text) {
         return new SqlStatement(text, List.of(), 0, false);

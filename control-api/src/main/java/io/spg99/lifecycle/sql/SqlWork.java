@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param turns   statements that are sent together; the next turn begins when one has ended without an error
  * @param form    of the answer
- * @param maxRows of each result; 0 for all
+ * @param maxRows that are shown of each result; 0 for all
  */
 public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
 
@@ -33,17 +33,17 @@ public record SqlWork(List<List<SqlStatement>> turns, Form form, int maxRows) {
     }
 
     /**
-     * All or none, in one round trip.
+     * All or none. The commit is a turn of its own, so that it is requested only when all results fit into the answer.
      *
-     * @param begin how the transaction begins
+     * @param begin      how the transaction begins
+     * @param statements of which only the last may {@link SqlStatement#endsTransaction end the transaction}
      */
     public static SqlWork transaction(String begin, List<SqlStatement> statements, boolean rawText, boolean arrayMode) {
-        List<SqlStatement> all = new ArrayList<>();
-        all.add(SqlStatement.around(begin));
-        all.addAll(statements);
-        // Skipped by the server after an error.
-        all.add(SqlStatement.around("COMMIT"));
-        return new SqlWork(List.of(all), new Form(true, false, rawText, arrayMode), 0);
+        List<SqlStatement> body = new ArrayList<>();
+        body.add(SqlStatement.around(begin));
+        body.addAll(statements);
+        SqlStatement end = body.getLast().endsTransaction() ? body.removeLast() : SqlStatement.around("COMMIT");
+        return new SqlWork(List.of(body, List.of(end)), new Form(true, false, rawText, arrayMode), 0);
     }
 
     /** Each statement by itself, as psql does it, until one fails. Of a text with more than {@link #MAX_STATEMENTS} the rest is not read. */

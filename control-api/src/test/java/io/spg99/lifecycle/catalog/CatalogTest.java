@@ -91,6 +91,24 @@ class CatalogTest {
         return java.util.Objects.requireNonNull(wrapped.getCause());
     }
 
+    @Test
+    void givenARequestThatMustNotRunTwice_whenItsNodeLeftNoAnswer_thenItsKeyIsNotReleased() throws SQLException {
+        String secret = new Secrets(RANDOM).apiKey();
+        get(catalog.apiKeys().ensure("bootstrap", secret));
+        ApiKey caller = get(catalog.apiKeys().find(secret)).orElseThrow();
+        KeptAnswers answers = catalog.answers();
+        Duration longest = Duration.ofMinutes(5);
+        assertEquals(new KeptAnswers.Begun.First(), get(answers.beginAtMostOnce(caller, "k", "INSERT", longest)));
+        for (KeptAnswers.Begun expected :
+                List.of(new KeptAnswers.Begun.Running(), new KeptAnswers.Begun.Unanswered())) {
+            try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                    Statement statement = connection.createStatement()) {
+                statement.execute("UPDATE catalog.answer SET begun_at = begun_at - interval '3 minutes'");
+            }
+            assertEquals(expected, get(answers.beginAtMostOnce(caller, "k", "INSERT", longest)));
+        }
+    }
+
     private DatabaseSpec spec(Tenant tenant, String name) {
         Secrets secrets = new Secrets(RANDOM);
         return new DatabaseSpec(

@@ -70,6 +70,18 @@ class SqlRoutesTest {
     }
 
     @Test
+    void givenARequestThatCouldRunOnlyInPart_whenSent_thenItIsRefusedBeforeAnythingRuns() {
+        assertRefused(400, "BadRequest", "queries", sql(DSN, "{\"query\":\"SELECT 1\",\"queries\":[]}"));
+        assertRefused(400, "BadRequest", "", sql(DSN, "{\"query\":\"SELECT 1\"} {\"query\":\"SELECT 2\"}"));
+        assertRefused(400, "BadRequest", "query", sql(DSN, "{\"query\":\"DELETE FROM t\\u0000 WHERE false\"}"));
+        assertRefused(400, "BadRequest", "params", sql(DSN, "{\"query\":\"SELECT $1\",\"params\":[\"\\ud83d\"]}"));
+        assertRefused(
+                400, "BadRequest", "queries", sql(DSN, "{\"queries\":[{\"query\":\"end\"},{\"query\":\"SELECT 1\"}]}"));
+        assertRefused(
+                400, "BadRequest", "Idempotency-Key", sql(DSN, "{\"query\":\"SELECT 1\"}", "Idempotency-Key", "one"));
+    }
+
+    @Test
     void givenAPageOfAnotherSite_whenItsBrowserAsks_thenItMaySendWhatThePackageSends() {
         TestApi.Answer answer = API.send(
                 "OPTIONS",

@@ -46,6 +46,7 @@ class ScriptTest {
         assertOne("SELECT 'a; SELECT 2");
         assertOne("SELECT $$a; SELECT 2");
         assertOne("SELECT E'\\");
-        assertEquals(List.of(), split("/* SELECT 1; "));
+        assertEquals(List.of("SELECT 1", "/* SELECT 2; "), split("SELECT 1; /* SELECT 2; "));
+        assertEquals(List.of("SELECT 1"), split("-- ends at a carriage return\rSELECT 1"));
     }
 }

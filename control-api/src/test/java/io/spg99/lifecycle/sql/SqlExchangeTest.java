@@ -86,14 +86,37 @@ class SqlExchangeTest {
         }
     }
 
+    private static ByteString ready(char status) {
+        return said(out -> ServerMessages.readyForQuery(out, (byte) status));
+    }
+
+    /** The types of these messages, a letter for each. */
+    private static String types(ByteString messages) {
+        StringBuilder types = new StringBuilder();
+        for (ByteBuf in = Unpooled.wrappedBuffer(messages.toArray()); in.isReadable(); ) {
+            types.append((char) in.readByte());
+            in.skipBytes(in.readInt() - Integer.BYTES);
+        }
+        return types.toString();
+    }
+
+    private static SqlOutcome outcome(SqlExchange talk) {
+        assertTrue(talk.isOver());
+        return talk.outcome().toCompletableFuture().join();
+    }
+
     private static JsonNode json(SqlExchange talk) throws Exception {
-        SqlOutcome outcome = talk.outcome().toCompletableFuture().getNow(SqlOutcome.Limited.OUT_OF_TIME);
-        return Json.MAPPER.readTree(
-                assertInstanceOf(SqlOutcome.Answered.class, outcome).json().toArray());
+        return Json.MAPPER.readTree(assertInstanceOf(SqlOutcome.Answered.class, outcome(talk))
+                .json()
+                .toArray());
     }
 
     private static SqlWork single() {
-        return SqlWork.single(new SqlStatement("SELECT v", List.of(), 0, true), true, true);
+        return single("SELECT v");
+    }
+
+    private static SqlWork single(String statement) {
+        return SqlWork.single(new SqlStatement(statement, List.of(), 0, true), true, true);
     }
 
     @Test
@@ -101,8 +124,7 @@ class SqlExchangeTest {
         for (int pieceBytes : new int[] {1, 2, 7, 10_000}) {
             SqlExchange talk = talk(single());
             logIn(talk, pieceBytes);
-            assertFalse(hear(talk, said(out -> ServerMessages.readyForQuery(out, (byte) 'I')), pieceBytes)
-                    .isEmpty());
+            assertFalse(hear(talk, ready('I'), pieceBytes).isEmpty());
             hear(
                     talk,
                     said(out -> {
@@ -121,7 +143,7 @@ class SqlExchangeTest {
     void givenAScript_whenAStatementFails_thenTheNextIsNotSentAndTheFirstHasItsResult() throws Exception {
         SqlExchange talk = talk(SqlWork.script("SELECT 1; SELECT x; SELECT 3", 10));
         logIn(talk, 1000);
-        ByteString first = talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
+        ByteString first = talk.hear(ready('I'));
         assertTrue(first.utf8String().contains("SELECT 1"));
         ByteString second = talk.hear(said(out -> {
             rows(out, "1");
@@ -133,33 +155,77 @@ class SqlExchangeTest {
             ServerMessages.error(out, new SqlError("42703", "no x"));
             ServerMessages.readyForQuery(out, (byte) 'I');
         }));
-        assertEquals("X", third.utf8String().substring(0, 1));
+        assertEquals("SX", types(third));
         assertEquals(1, json(talk).path("results").size());
         assertEquals("42703", json(talk).at("/error/code").asText());
     }
 
     @Test
-    void givenAnAnswerThatIsTooLarge_whenHeard_thenItEnds() throws Exception {
-        SqlExchange talk = talk(single());
-        logIn(talk, 1000);
-        talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
-        String value = "x".repeat(400);
-        talk.hear(said(out -> rows(out, value, value, value)));
-        assertTrue(talk.isOver());
-        assertEquals(
-                SqlOutcome.Limited.ANSWER_TOO_LARGE,
-                talk.outcome().toCompletableFuture().getNow(SqlOutcome.Limited.OUT_OF_TIME));
+    void givenAnAnswerThatIsTooLarge_whenHeard_thenItIsCancelledAndRolledBack() throws Exception {
+        for (String value : List.of("x".repeat(400), "x".repeat(300_000))) {
+            SqlExchange talk = talk(single());
+            logIn(talk, 1000);
+            assertEquals("PBDEH", types(talk.hear(ready('I'))), "no Sync, which would commit");
+            assertEquals("", types(hear(talk, said(out -> rows(out, value, value, value)), 9_000)));
+            assertTrue(talk.stopped().toCompletableFuture().isDone());
+            ByteString reply = talk.hear(said(out -> ServerMessages.commandComplete(out, "SELECT 3")));
+            assertTrue(reply.utf8String().contains("ROLLBACK"));
+            talk.hear(ready('I'));
+            assertEquals(SqlOutcome.Limited.ANSWER_TOO_LARGE, outcome(talk));
+        }
     }
 
     @Test
-    void givenNoticesWithoutEnd_whenHeard_thenTheyCountForTheAnswer() throws Exception {
+    void givenAStatementWithoutRows_whenSent_thenItTakesOneRoundTrip() throws Exception {
+        SqlExchange talk = talk(single("INSERT INTO t VALUES (1)"));
+        logIn(talk, 1000);
+        assertEquals("PBDES", types(talk.hear(ready('I'))));
+    }
+
+    @Test
+    void givenTheGatewayDoubtsACommit_whenNoneWasRequested_thenNothingHappened() throws Exception {
+        for (String statement : List.of("INSERT INTO t VALUES (1) RETURNING *", "INSERT INTO t VALUES (1)")) {
+            SqlExchange talk = talk(single(statement));
+            logIn(talk, 1000);
+            talk.hear(ready('I'));
+            talk.hear(said(out -> ServerMessages.fatal(out, new SqlError("08007", "transaction resolution unknown"))));
+            if (statement.contains("RETURNING")) {
+                assertInstanceOf(SqlOutcome.Lost.class, outcome(talk));
+            } else {
+                Map<String, String> error =
+                        assertInstanceOf(SqlOutcome.Failed.class, outcome(talk)).error();
+                assertEquals("08007", error.get("code"));
+                assertEquals("unknown", error.get("outcome"));
+            }
+        }
+    }
+
+    @Test
+    void givenNoticesWithoutEnd_whenHeard_thenTheyAreLeftOutAndFailNothing() throws Exception {
         SqlExchange talk = talk(SqlWork.script("DO 'many'", 10));
         logIn(talk, 1000);
-        talk.hear(said(out -> ServerMessages.readyForQuery(out, (byte) 'I')));
-        for (int i = 0; i < 3; i++) {
-            talk.hear(said(out -> ServerMessages.notice(out, new SqlError("00000", "x".repeat(400)))));
+        talk.hear(ready('I'));
+        for (int length : new int[] {5, 400, 300_000, 5}) {
+            hear(talk, said(out -> ServerMessages.notice(out, new SqlError("00000", "x".repeat(length)))), 9_000);
         }
-        assertTrue(talk.isOver());
+        talk.hear(said(out -> ServerMessages.commandComplete(out, "DO")).concat(ready('I')));
+        assertTrue(json(talk).path("error").isNull());
+        assertEquals(
+                List.of("xxxxx", "3 more notices were left out of this answer"),
+                json(talk).path("notices").findValuesAsText("message"));
+    }
+
+    @Test
+    void givenAHugeError_whenHeard_thenItIsCutAndKeepsItsCode() throws Exception {
+        SqlExchange talk = talk(single());
+        logIn(talk, 1000);
+        talk.hear(ready('I'));
+        ByteString error = said(out -> ServerMessages.error(out, new SqlError("22P02", "x".repeat(1 << 20))));
+        hear(talk, error.concat(ready('I')), 9_000);
+        Map<String, String> told =
+                assertInstanceOf(SqlOutcome.Failed.class, outcome(talk)).error();
+        assertEquals("22P02", told.get("code"));
+        assertTrue(String.valueOf(told.get("message")).matches("x{1000,262144}"));
     }
 
     /** Somebody who does not know the password must not get the statements. */

@@ -82,6 +82,12 @@ public final class ClientMessages {
      * @param maxRows    after which the server stops; 0 for all
      */
     public static void statement(ByteBuf out, String sql, List<Optional<String>> parameters, int maxRows) {
+        statement(out, "", sql, parameters, maxRows);
+    }
+
+    /** The same in a portal with this name, which lasts until it is closed or its transaction ends. */
+    public static void statement(
+            ByteBuf out, String portal, String sql, List<Optional<String>> parameters, int maxRows) {
         int start = ServerMessages.begin(out, Protocol.PARSE);
         out.writeByte(0);
         ServerMessages.string(out, sql);
@@ -89,7 +95,8 @@ public final class ClientMessages {
         ServerMessages.end(out, start);
 
         start = ServerMessages.begin(out, Protocol.BIND);
-        out.writeByte(0).writeByte(0).writeShort(0).writeShort(parameters.size());
+        ServerMessages.string(out, portal);
+        out.writeByte(0).writeShort(0).writeShort(parameters.size());
         for (Optional<String> parameter : parameters) {
             if (parameter.isEmpty()) {
                 out.writeInt(-1);
@@ -101,12 +108,26 @@ public final class ClientMessages {
         out.writeShort(0);
         ServerMessages.end(out, start);
 
-        start = ServerMessages.begin(out, Protocol.DESCRIBE);
-        out.writeByte('P').writeByte(0);
-        ServerMessages.end(out, start);
+        ofPortal(out, Protocol.DESCRIBE, portal);
+        execute(out, portal, maxRows);
+    }
 
-        start = ServerMessages.begin(out, Protocol.EXECUTE);
-        out.writeByte(0).writeInt(maxRows);
+    /** @param maxRows after which the server stops; 0 for all */
+    public static void execute(ByteBuf out, String portal, int maxRows) {
+        int start = ServerMessages.begin(out, Protocol.EXECUTE);
+        ServerMessages.string(out, portal);
+        out.writeInt(maxRows);
+        ServerMessages.end(out, start);
+    }
+
+    public static void closePortal(ByteBuf out, String portal) {
+        ofPortal(out, Protocol.CLOSE, portal);
+    }
+
+    private static void ofPortal(ByteBuf out, byte type, String portal) {
+        int start = ServerMessages.begin(out, type);
+        out.writeByte('P');
+        ServerMessages.string(out, portal);
         ServerMessages.end(out, start);
     }
 

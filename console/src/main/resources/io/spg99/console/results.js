@@ -1,6 +1,7 @@
 // What a statement gave, as a table and as CSV.
 
 import { html, nothing } from 'lit-html';
+import { csv, NUMBERS } from './csv.js';
 import { count, milliseconds } from './format.js';
 import { t } from './words.js';
 
@@ -8,20 +9,6 @@ import { t } from './words.js';
 
 /** A longer value is cut in the table; the CSV has all of it. */
 const SHOWN_LENGTH = 500;
-
-/** @param {string | null} value */
-function csvField(value) {
-  return value === null ? '' : /[",\r\n]/.test(value) || value === '' ? `"${value.replaceAll('"', '""')}"` : value;
-}
-
-/**
- * As RFC 4180 has it; NULL is nothing, an empty text is "".
- *
- * @param {SqlResult} result
- */
-export function csv({ fields, rows }) {
-  return [fields.map((field) => field.name), ...rows].map((row) => `${row.map(csvField).join(',')}\r\n`).join('');
-}
 
 /** @param {SqlResult} result */
 function download(result) {
@@ -31,9 +18,6 @@ function download(result) {
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
-
-/** PostgreSQL's types of numbers, which stand to the right: int8, int2, int4, oid, float4, float8, numeric. */
-const NUMBERS = [20, 21, 23, 26, 700, 701, 1700];
 
 /** @param {string | null} value @param {string} kind */
 function cellView(value, kind) {
@@ -46,6 +30,21 @@ function cellView(value, kind) {
 }
 
 /**
+ * Says so if the statement's work is not committed.
+ *
+ * @param {SqlResult} result
+ */
+function outcomeView({ outcome }) {
+  const words = {
+    committed: '',
+    prepared: t('sql_prepared'),
+    rolled_back: t('sql_rolled_back'),
+    unknown: t('sql_unknown'),
+  }[outcome];
+  return words ? html`<strong class="outcome">${words}</strong>` : nothing;
+}
+
+/**
  * @param {SqlResult} result
  * @param {number} maxRows that were asked for
  */
@@ -55,7 +54,7 @@ export function resultView(result, maxRows) {
   const rowWords = rowCount === null ? nothing : html`<span>${t('sql_rows', { count: count(rowCount) })}</span>`;
   return html`<section class="result" aria-label=${command}>
     <header>
-      <b>${command}</b> ${rowWords} <span>${milliseconds(took)}</span>
+      <b>${command}</b> ${rowWords} ${outcomeView(result)} <span>${milliseconds(took)}</span>
       ${fields.length ? html`<button class="quiet small" @click=${() => download(result)}>CSV</button>` : nothing}
     </header>
     ${truncated ? html`<p class="cut">${t('sql_truncated', { count: count(maxRows) })}</p>` : nothing}

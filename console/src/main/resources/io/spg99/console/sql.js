@@ -1,7 +1,7 @@
 // SQL: an editor on a database's page. Opening it asks the database nothing; running wakes it.
 
 import { html, nothing } from 'lit-html';
-import { pathOf, runSql } from './api.js';
+import { ApiError, pathOf, runSql } from './api.js';
 import { Editor } from './editor.js';
 import { count } from './format.js';
 import { planOf, planView } from './plan.js';
@@ -111,13 +111,20 @@ export class SqlPage {
     update();
     try {
       const isDone = await work(controller.signal);
-      this.summary = t(isDone ? 'sql_done' : 'sql_failed', { seconds: count(Number(((Date.now() - this.begun) / 1000).toFixed(2))) });
+      const seconds = count(Number(((Date.now() - this.begun) / 1000).toFixed(2)));
+      this.summary = this.isOutcomeUnknown() ? t('sql_check') : t(isDone ? 'sql_done' : 'sql_failed', { seconds });
     } catch (error) {
       this.problem = controller.signal.aborted ? undefined : error;
-      this.summary = controller.signal.aborted ? t('sql_cancelled') : '';
+      // Only the API's own refusal, which has the field "error", shows that nothing was changed.
+      const isRefused = error instanceof ApiError && error.body.error && !error.body.outcome;
+      this.summary = controller.signal.aborted ? t('sql_cancelled') : isRefused ? '' : t('sql_check');
     }
     this.running = undefined;
     update();
+  }
+
+  isOutcomeUnknown() {
+    return this.answer?.error?.outcome === 'unknown';
   }
 
   /** Only after something has run: then the database is awake, and used. */

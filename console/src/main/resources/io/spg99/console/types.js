@@ -75,6 +75,7 @@
  * @property {string} command
  * @property {number | null} rowCount
  * @property {boolean} truncated
+ * @property {'committed' | 'prepared' | 'rolled_back' | 'unknown'} outcome of its transaction
  * @property {number} milliseconds
  */
 
@@ -87,6 +88,7 @@
  * @property {string} [hint]
  * @property {string} [where]
  * @property {string} [position]
+ * @property {'unknown'} [outcome] present if the statement may have committed something
  */
 
 /** @typedef {{results: SqlResult[], notices: SqlError[], error: SqlError | null}} SqlAnswer */

@@ -25,8 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The JavaScript is right as far as can be told without running it. */
 class ConsoleSourcesTest {
 
-    private static final Path SOURCES =
-            Path.of("src/main/resources/io/spg99/console").toAbsolutePath();
+    static final Path SOURCES = Path.of("src/main/resources/io/spg99/console").toAbsolutePath();
 
     private static final String TYPESCRIPT = "typescript@5.9.3";
 
@@ -60,10 +59,7 @@ class ConsoleSourcesTest {
 
     @Test
     void typesAreRight(@TempDir Path directory) throws IOException, InterruptedException {
-        assumeTrue(
-                Stream.of(System.getenv("PATH").split(":", -1))
-                        .anyMatch(path -> Files.isExecutable(Path.of(path, "npx"))),
-                "needs Node with npx to check the types of the Console's JavaScript");
+        assumeTrue(isInstalled("npx"), "needs Node with npx to check the types of the Console's JavaScript");
         Path lit = unpack("lit-html", directory);
         Path uplot = unpack("uplot", directory);
         Files.writeString(directory.resolve("tsconfig.json"), """
@@ -81,6 +77,11 @@ class ConsoleSourcesTest {
         int status = check.waitFor();
         assumeTrue(!output.contains("npm error"), () -> "needs npm's registry to fetch TypeScript: " + output);
         assertEquals(0, status, output);
+    }
+
+    static boolean isInstalled(String program) {
+        return Stream.of(System.getenv("PATH").split(":", -1))
+                .anyMatch(path -> Files.isExecutable(Path.of(path, program)));
     }
 
     /** The types of a library. */

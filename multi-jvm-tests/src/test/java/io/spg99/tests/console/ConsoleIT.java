@@ -242,6 +242,10 @@ class ConsoleIT {
         browser.see(".tabs .state", "Awake");
         assertEquals("SPG99", browser.run("return document.title").asText());
 
+        runSql("BEGIN; CREATE TABLE forgotten (id int)");
+        browser.see(".result .outcome", "Rolled back");
+        browser.see(".problem", "ended inside a transaction");
+
         runSql("SELECT 1; SELECT nothing");
         browser.see(".problem", "does not exist");
         browser.see(".CodeMirror .wrong", "nothing");

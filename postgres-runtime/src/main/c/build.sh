@@ -20,6 +20,9 @@ describe() {
         spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
         spg99_owner) loss="owners of databases have no event triggers, and their roles no logins" ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
+        spg99_lz4) loss="a server without lz4 refuses COMPRESSION lz4" ;;
+        spg99_errors) loss="the log of a database shows no statement beside an error" ;;
+        spg99_statistics) loss="pg_stat_statements keeps texts of any length" ;;
         spg99_session)
             options="-std=gnu11 -fPIC -shared -fvisibility=hidden"
             loss="sessions are asked after each transaction"

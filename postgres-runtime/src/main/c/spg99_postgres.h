@@ -88,6 +88,7 @@ typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
     PGDLLEXPORT Datum name(FunctionCallInfo call)
 
 extern PGDLLEXPORT void _PG_init(void);
+extern void load_file(const char *name, bool restricted);
 
 /*** utils/elog.h ***/
 
@@ -100,6 +101,7 @@ extern PGDLLEXPORT void _PG_init(void);
 #define ERRCODE_ACTIVE_SQL_TRANSACTION 16777538 /* 25001 */
 #define ERRCODE_INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
 #define ERRCODE_OBJECT_IN_USE 100663621         /* 55006 */
+#define ERRCODE_SYNTAX_ERROR 16801924           /* 42601 */
 #define ERRCODE_UNDEFINED_FILE 16908805         /* 58P01 */
 
 typedef struct
@@ -162,8 +164,13 @@ extern void get_share_path(const char *program, char *path);
 /*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
 
 ENUM_TYPE(NodeTag);
+#define T_ColumnDef 89
+#define T_AlterTableStmt 144
+#define T_AlterTableCmd 146
+#define T_CreateStmt 157
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
+#define T_CreateForeignTableStmt 170
 #define T_CreateEventTrigStmt 179
 #define T_CreateRoleStmt 182
 #define T_AlterRoleStmt 183
@@ -207,6 +214,14 @@ typedef struct
     NodeTag type;
     bool boolval;
 } Boolean;
+
+typedef struct
+{
+    NodeTag type;
+    char *sval;
+} String;
+
+extern void *copyObjectImpl(const void *node);
 
 /*** nodes/parsenodes.h, nodes/plannodes.h ***/
 
@@ -305,12 +320,125 @@ typedef struct
     DiscardMode target;
 } DiscardStmt;
 
+ENUM_TYPE(AlterTableType);
+#define AT_AddColumn 0
+#define AT_SetCompression 13
+
 typedef struct
 {
-    char skipped[120];
+    NodeTag type;
+    char *colname;
+    char skipped[8];
+    char *compression;
+    MORE_FIELDS
+} ColumnDef;
+
+typedef struct
+{
+    char skipped[16];
+    List *tableElts;
+    MORE_FIELDS
+} CreateStmt;
+
+typedef struct
+{
+    char skipped[16];
+    List *cmds;
+    MORE_FIELDS
+} AlterTableStmt;
+
+typedef struct
+{
+    NodeTag type;
+    AlterTableType subtype;
+    char *name;
+    char skipped[16];
+    Node *def;
+    MORE_FIELDS
+} AlterTableCmd;
+
+typedef struct
+{
+    char skipped_1[8];
+    uint64_t queryId;
+    char skipped_2[104];
     Node *utilityStmt;
+    int stmt_location;
+    int stmt_len;
     MORE_FIELDS
 } PlannedStmt;
+
+/*** parser/analyze.h, nodes/queryjumble.h, executor/executor.h, tcop/tcopprot.h ***/
+
+typedef struct
+{
+    char skipped[256];
+    int stmt_location;
+    int stmt_len;
+    MORE_FIELDS
+} Query;
+
+typedef struct
+{
+    char skipped[8];
+    const char *p_sourcetext;
+    MORE_FIELDS
+} ParseState;
+
+typedef struct
+{
+    int location;
+    int length;
+} LocationLen;
+
+typedef struct
+{
+    char skipped[16];
+    LocationLen *clocations;
+    int clocations_buf_size;
+    int clocations_count;
+    MORE_FIELDS
+} JumbleState;
+
+typedef struct
+{
+    char skipped[8];
+    PlannedStmt *plannedstmt;
+    const char *sourceText;
+    MORE_FIELDS
+} QueryDesc;
+
+typedef void (*post_parse_analyze_hook_type)(ParseState *parser, Query *query, JumbleState *jumble);
+typedef void (*ExecutorEnd_hook_type)(QueryDesc *execution);
+
+extern post_parse_analyze_hook_type post_parse_analyze_hook;
+extern ExecutorEnd_hook_type ExecutorEnd_hook;
+extern const char *debug_query_string;
+
+/*** parser/scanner.h, common/keywords.h ***/
+
+typedef struct ScanKeywordList ScanKeywordList;
+typedef void *core_yyscan_t;
+
+typedef union
+{
+    char *str;
+} core_YYSTYPE;
+
+typedef struct
+{
+    char *scanbuf;
+    char skipped_1[28];
+    bool escape_string_warning;
+    char skipped_2[51];
+} core_yy_extra_type;
+
+extern const ScanKeywordList ScanKeywords;
+extern const uint16_t ScanKeywordTokens[];
+extern core_yyscan_t scanner_init(const char *text, core_yy_extra_type *state, const ScanKeywordList *keywords,
+                                  const uint16_t *tokens);
+extern int core_yylex(core_YYSTYPE *value, int *location, core_yyscan_t scanner);
+extern void scanner_finish(core_yyscan_t scanner);
 
 /*** tcop/utility.h ***/
 
@@ -357,6 +485,8 @@ typedef struct MemoryContextData
 } MemoryContextData;
 
 extern MemoryContext TopMemoryContext;
+extern char *pstrdup(const char *text);
+extern char *pnstrdup(const char *text, size_t length);
 extern void pfree(void *pointer);
 
 /*** utils/hsearch.h ***/
@@ -390,6 +520,7 @@ ENUM_TYPE(GucSource);
 #define PGC_S_GLOBAL 5
 #define PGC_S_DATABASE_USER 8
 #define PGC_S_OVERRIDE 10
+#define PGC_S_INTERACTIVE 11
 #define PGC_S_SESSION 13
 
 #define PGC_ENUM 4
@@ -428,6 +559,7 @@ struct config_enum
     int *variable;
     int boot_val;
     const struct config_enum_entry *options;
+    bool (*check_hook)(int *value, void **extra, GucSource source);
     MORE_FIELDS
 };
 
@@ -447,6 +579,11 @@ extern const char *GetConfigOption(const char *name, bool missing_ok, bool restr
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
 extern void guc_free(void *pointer);
+
+/*** access/toast_compression.h ***/
+
+#define TOAST_PGLZ_COMPRESSION 112 /* 'p' */
+#define TOAST_LZ4_COMPRESSION 108  /* 'l' */
 
 /*** access/xact.h ***/
 

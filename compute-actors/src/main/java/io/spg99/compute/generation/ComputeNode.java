@@ -74,12 +74,19 @@ public class ComputeNode implements AutoCloseable {
         Path libraries = binaries.home().resolveSibling("native");
         Optional<Path> guard = NativeLibrary.install("spg99_guard", libraries);
         DatabaseCtype.installLibrary(binaries);
+        Optional<String> statistics = OwnerExtensions.allow(binaries, settings.extensions());
+        // This library loads pg_stat_statements itself, so it must come first.
+        Optional<Path> statisticsLimit =
+                statistics.isPresent() ? NativeLibrary.install("spg99_statistics", libraries) : Optional.empty();
         List<String> preloaded = Stream.of(
                         guard.map(Path::toString),
                         // This library reports the state of a client's session to the Gateway.
                         NativeLibrary.install("spg99_session", libraries).map(Path::toString),
                         NativeLibrary.install(OwnerLibrary.NAME, libraries).map(Path::toString),
-                        OwnerExtensions.allow(binaries, settings.extensions()))
+                        NativeLibrary.install("spg99_lz4", libraries).map(Path::toString),
+                        NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
+                        statisticsLimit.map(Path::toString),
+                        statistics)
                 .flatMap(Optional::stream)
                 .toList();
         ServerConfiguration configuration =
@@ -120,6 +127,17 @@ public class ComputeNode implements AutoCloseable {
     public void warmUp(String image) {
         if (launcher.guarded()) {
             provisioner.spares().refill(image, Duration.ZERO);
+        }
+    }
+
+    /**
+     * Like {@link #warmUp}, but waits until the spare server has read its configuration and loaded its libraries.
+     *
+     * @throws IOException with PostgreSQL's reason, if it cannot
+     */
+    public void requireServerStarts(String image) throws IOException {
+        if (launcher.guarded()) {
+            provisioner.spares().makeNow(image);
         }
     }
 

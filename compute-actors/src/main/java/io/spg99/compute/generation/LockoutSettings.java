@@ -44,11 +44,15 @@ final class LockoutSettings {
             "h", new BigDecimal(3_600_000),
             "d", new BigDecimal(86_400_000));
 
+    /** An owner can store any number of settings of any length, so this reads only the start of the relevant ones. */
     private static final String READ = """
-            SELECT setdatabase <> 0, setrole <> 0, split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1)
+            SELECT setdatabase <> 0, setrole <> 0, split_part(setting, '=', 1),
+                   left(btrim(substr(setting, strpos(setting, '=') + 1)), 100)
             FROM pg_db_role_setting, unnest(setconfig) setting
             WHERE (setdatabase = 0 OR setdatabase = (SELECT oid FROM pg_database WHERE datname = ?))
-              AND (setrole = 0 OR setrole = (SELECT oid FROM pg_authid WHERE rolname = ?))""";
+              AND (setrole = 0 OR setrole = (SELECT oid FROM pg_authid WHERE rolname = ?))
+              AND lower(split_part(setting, '=', 1)) IN ('%s', '%s')
+            """.formatted(LIBRARIES, String.join("', '", TIMEOUTS));
 
     private LockoutSettings() {}
 

@@ -137,7 +137,7 @@ final class ServerConfiguration {
                 createrole_self_grant = 'set, inherit'
 
                 # Log: lines go to the agent. WARNING is the least that the guard can work with. Terse, and without
-                # statements: they are the tenant's, and may hold secrets.
+                # statements, which may hold secrets: the library spg99_errors reports them without those.
                 log_min_messages = warning
                 log_min_error_statement = panic
                 log_error_verbosity = terse

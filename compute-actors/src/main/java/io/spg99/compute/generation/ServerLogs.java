@@ -54,7 +54,9 @@ final class ServerLogs {
             if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
                 listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();
             } else {
-                nodeLog.accept(line);
+                if (!TenantLog.isStatement(line)) {
+                    nodeLog.accept(line);
+                }
                 if (tenantLog.accept(line)) {
                     listeners
                             .getOrDefault(pgdata, Listener.NONE)

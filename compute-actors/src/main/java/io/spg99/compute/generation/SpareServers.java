@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -100,6 +101,19 @@ final class SpareServers implements AutoCloseable {
     }
 
     private void make(String image) {
+        try {
+            makeNow(image);
+        } catch (IOException e) {
+            LOG.warn("no server could be made ready, the next start will be slower: directory={}", directory, e);
+        }
+    }
+
+    /**
+     * Makes a server for {@code image} wait, unless one waits already. Blocks.
+     *
+     * @throws IOException with PostgreSQL's reason, if the server does not start
+     */
+    synchronized void makeNow(String image) throws IOException {
         if (waiting.get() != null) {
             return;
         }
@@ -112,9 +126,12 @@ final class SpareServers implements AutoCloseable {
             waiting.set(spare);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | ExecutionException | TimeoutException e) {
-            LOG.warn("no server could be made ready, the next start will be slower: directory={}", place, e);
+        } catch (IOException | ExecutionException e) {
             removeDirectory(place);
+            throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+        } catch (TimeoutException e) {
+            removeDirectory(place);
+            throw new IOException("PostgreSQL did not start in time: limit=" + HELD_DEADLINE, e);
         }
     }
 

@@ -13,7 +13,12 @@ public final class ShownText {
     /** A constant may begin with any of these. The statement may be cut off, and end within one. */
     private static final Pattern CONSTANT = Pattern.compile("'|\\$(?:[\\p{L}_][\\p{L}\\p{N}_]*)?\\$");
 
-    private static final Pattern IN_ADDRESS = Pattern.compile("(://[^\\s/:@']*:)[^\\s'@]+@");
+    private static final Pattern ABOUT_LOGINS = Pattern.compile("password|identified", Pattern.CASE_INSENSITIVE);
+
+    /** The group is there if a string begins in the token. */
+    private static final Pattern QUOTED_TOKEN = Pattern.compile(" at or near \"(\\$\\D|[^']*')?");
+
+    private static final Pattern IN_ADDRESS = Pattern.compile("(://[^\\s/:@']*:)[^\\s'@]++@");
 
     /** Control characters but the line feed, and those that turn the direction of what follows. */
     private static final Pattern HARMFUL = Pattern.compile("[\\p{Cc}\\u2028-\\u202e\\u2066-\\u2069&&[^\\n]]");
@@ -30,6 +35,19 @@ public final class ShownText {
             }
         }
         return shown;
+    }
+
+    /**
+     * Removes the token that a syntax error quotes, if that is a string or if the statement speaks of a password. The
+     * token may then be the password itself, even without quotes.
+     */
+    static String withoutSecretToken(String message, String statement) {
+        Matcher token = QUOTED_TOKEN.matcher(message);
+        if (token.find()
+                && (token.group(1) != null || ABOUT_LOGINS.matcher(statement).find())) {
+            return message.substring(0, token.start()) + " at or near \"…\"";
+        }
+        return message;
     }
 
     /** With a mark in the place of each character that does something to a terminal. */

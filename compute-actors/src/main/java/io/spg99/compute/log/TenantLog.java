@@ -6,8 +6,11 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +27,14 @@ public final class TenantLog {
     /** Such a line; further ones of the same message begin with a tab. */
     private static final Pattern LINE = Pattern.compile(
             "\\[(\\d{1,9})] ([a-z ]+) ([0-9A-Z]{5}) (PANIC|FATAL|ERROR|WARNING|LOG):  (.*)", Pattern.DOTALL);
+
+    /** The library spg99_errors writes the process id and its statement behind this, before the line of an error. */
+    private static final String STATEMENT_MARK = "spg99_statement ";
+
+    private static final Pattern STATEMENT = Pattern.compile(STATEMENT_MARK + "(\\d{1,9}) (.*)", Pattern.DOTALL);
+
+    /** Statements that wait for their error. Only lines of other processes can come between the two. */
+    private static final int ANNOUNCED = 64;
 
     private static final String NO_ERROR = "00000";
 
@@ -42,6 +53,9 @@ public final class TenantLog {
     /** Characters of a message that are kept. */
     static final int MESSAGE_LIMIT = 2000;
 
+    /** More is read than kept, so that a password at the end of what is kept is still recognized. */
+    private static final int READ_LIMIT = MESSAGE_LIMIT + 500;
+
     /** Lines that wait to be taken; a second's worth of those that come at the highest rate. */
     static final int WAITING = 500;
 
@@ -53,9 +67,25 @@ public final class TenantLog {
 
     private static final Duration PER_LINE = Duration.ofSeconds(1).dividedBy(PER_SECOND);
 
+    /**
+     * A message as the server wrote it. Its text grows with each further line, up to {@link #READ_LIMIT}.
+     *
+     * @param statement empty if none belongs to it
+     */
+    private record Message(
+            Instant at, String severity, String code, int process, StringBuilder text, String statement) {
+
+        void append(String more) {
+            text.append(more, 0, Math.min(more.length(), READ_LIMIT - text.length()));
+        }
+    }
+
     private final Clock clock;
     private final List<String> places;
-    private final Deque<LogLine> waiting = new ArrayDeque<>();
+    private final Deque<Message> waiting = new ArrayDeque<>();
+
+    /** By process id, oldest first. */
+    private final SequencedMap<Integer, String> announced = new LinkedHashMap<>();
 
     /** Each line that is kept moves it on by {@link #PER_LINE}, at most to now; it is {@link #WAITING} lines behind at most. */
     private Instant due = Instant.EPOCH;
@@ -82,14 +112,36 @@ public final class TenantLog {
         return none && !(waiting.isEmpty() && dropped == 0);
     }
 
+    /** Whether the line only names the statement of the next error. No other log should get such a line. */
+    public static boolean isStatement(String line) {
+        return line.startsWith(STATEMENT_MARK);
+    }
+
     private void keep(String line) {
         if (line.startsWith("\t")) {
-            goOn(line.substring(1));
+            if (open) {
+                waiting.getLast().append("\n" + line.substring(1));
+            }
             return;
         }
         open = false;
-        Matcher parts = LINE.matcher(line);
-        if (!parts.matches() || !concerns(parts.group(2), parts.group(3), parts.group(5))) {
+        Matcher statement = STATEMENT.matcher(line);
+        Matcher message = LINE.matcher(line);
+        if (statement.matches()) {
+            announced.putLast(Integer.valueOf(statement.group(1)), statement.group(2));
+            if (announced.size() > ANNOUNCED) {
+                announced.pollFirstEntry();
+            }
+        } else if (message.matches()) {
+            begin(message);
+        }
+    }
+
+    private void begin(Matcher parts) {
+        int process = Integer.parseInt(parts.group(1));
+        String statement = Objects.requireNonNullElse(announced.remove(process), "");
+        String code = parts.group(3);
+        if (!concerns(parts.group(2), code, parts.group(5))) {
             return;
         }
         Instant now = clock.instant();
@@ -100,13 +152,9 @@ public final class TenantLog {
             return;
         }
         due = next;
-        String code = parts.group(3);
-        waiting.addLast(new LogLine(
-                now,
-                parts.group(4),
-                code.equals(NO_ERROR) ? "" : code,
-                Integer.parseInt(parts.group(1)),
-                shown(parts.group(5))));
+        Message message = new Message(now, parts.group(4), code, process, new StringBuilder(), statement);
+        message.append(parts.group(5));
+        waiting.addLast(message);
         open = true;
     }
 
@@ -119,23 +167,18 @@ public final class TenantLog {
                         && !PlatformStatements.areMeantBy(message);
     }
 
-    private void goOn(String more) {
-        if (open) {
-            LogLine last = waiting.removeLast();
-            if (last.message().length() < MESSAGE_LIMIT) {
-                String message = shown(last.message() + "\n" + more);
-                last = new LogLine(last.at(), last.severity(), last.code(), last.process(), message);
-            }
-            waiting.addLast(last);
-        }
-    }
-
-    private String shown(String message) {
-        String text = message;
+    private LogLine shown(Message message) {
+        String text = message.text().toString();
         for (String place : places) {
             text = text.replace(place, "…");
         }
-        return ShownText.shortened(ShownText.harmless(ShownText.withoutSecrets(text)), MESSAGE_LIMIT);
+        text = ShownText.withoutSecrets(ShownText.withoutSecretToken(text, message.statement()));
+        text = ShownText.shortened(ShownText.harmless(text), MESSAGE_LIMIT);
+        if (!message.statement().isEmpty()) {
+            text += "\nSTATEMENT: " + ShownText.harmless(message.statement());
+        }
+        String code = message.code().equals(NO_ERROR) ? "" : message.code();
+        return new LogLine(message.at(), message.severity(), code, message.process(), text);
     }
 
     /** The oldest lines that wait, as many as fit into one message; empty if there are none. */
@@ -143,7 +186,7 @@ public final class TenantLog {
         List<LogLine> taken = new ArrayList<>();
         int size = 0;
         while (!waiting.isEmpty() && size < AT_ONCE) {
-            LogLine line = waiting.removeFirst();
+            LogLine line = shown(waiting.removeFirst());
             size += line.message().length();
             taken.add(line);
         }

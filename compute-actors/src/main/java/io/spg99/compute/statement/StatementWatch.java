@@ -22,6 +22,15 @@ public final class StatementWatch {
 
     private static final int TEXT_LIMIT = 1000;
 
+    /** More is read than shown, so that a password at the end of what is shown is still recognized. */
+    private static final int READ_LIMIT = TEXT_LIMIT + 200;
+
+    /**
+     * PostgreSQL loads the whole file of texts to return any of them, so a larger file is left alone. The library
+     * spg99_statistics keeps the file at half this size.
+     */
+    private static final int TEXT_FILE_LIMIT_BYTES = 64 << 20;
+
     /** Sessions that are shown, those with the oldest transaction first. */
     private static final int RUNNING_LIMIT = 50;
 
@@ -45,11 +54,13 @@ public final class StatementWatch {
     /** In the agent's own database: the view has the statements of all of them. */
     private static final String VIEW = "public.pg_stat_statements";
 
+    /** The server keeps at most 2,000 statements, which bounds the answer. */
     private static final String FIGURES = """
-            SELECT queryid, min(query), sum(calls)::bigint, sum(total_exec_time), max(max_exec_time), sum(rows)::bigint,
-                   sum(shared_blks_read)::bigint, sum(shared_blks_hit)::bigint
-            FROM %s WHERE dbid = (SELECT oid FROM pg_database WHERE datname = ?) AND userid <> 10 AND queryid IS NOT NULL
-            GROUP BY queryid""".formatted(VIEW);
+            SELECT queryid, min(left(query, %d)), sum(calls)::bigint, sum(total_exec_time), max(max_exec_time),
+                   sum(rows)::bigint, sum(shared_blks_read)::bigint, sum(shared_blks_hit)::bigint
+            FROM %s(showtext => coalesce((pg_stat_file('pg_stat_tmp/pgss_query_texts.stat', true)).size, 0) <= %d)
+            WHERE dbid = (SELECT oid FROM pg_database WHERE datname = ?) AND userid <> 10 AND queryid IS NOT NULL
+            GROUP BY queryid""".formatted(READ_LIMIT, VIEW, TEXT_FILE_LIMIT_BYTES);
 
     private final String database;
 

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,7 +14,9 @@ import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.jdbc.PreferQueryMode;
 
 /** What a generation tells of what its clients do: their log, their statements. */
 class LookInsideTest {
@@ -81,7 +86,9 @@ class LookInsideTest {
         List<GenerationEvent> said = said(generation, GenerationEvent.Ended.class);
 
         List<String> log = log(said);
-        assertTrue(log.contains("relation \"missing\" does not exist at character 15"), log::toString);
+        assertTrue(
+                log.contains("relation \"missing\" does not exist at character 15\nSTATEMENT: SELECT * FROM missing"),
+                log::toString);
         assertTrue(log.stream().anyMatch(line -> line.contains("generate_series(1, 500)")), log::toString);
         assertFalse(log.toString().contains("secret"), log::toString);
         assertFalse(log.toString().contains("pg_stat_activity"), log::toString);
@@ -89,6 +96,101 @@ class LookInsideTest {
         assertEquals(2, figures(said, "WHERE id > $1").calls());
         assertEquals(500, figures(said, "INSERT INTO item").rows());
         assertFalse(said.toString().contains("a long secret"), "secret among the statements");
+    }
+
+    @Test
+    void givenStatementsThatFail_whenTheLogIsRead_thenEachIsBesideItsErrorWithoutSecrets() throws Exception {
+        Map<String, String> shown = new LinkedHashMap<>();
+        shown.put(
+                "SELECT password,\n\t\"Näme\" FROM nobody WHERE id = 7",
+                "SELECT password, \"Näme\" FROM nobody WHERE id = 7");
+        shown.put(
+                "ALTER ROLE nobody PASSWORD 'it''s secret' VALID UNTIL ''",
+                "ALTER ROLE nobody PASSWORD '…' VALID UNTIL '…'");
+        shown.put("SELECT hash($$secret$$, $a$ $$ secret $a$, a$b$) x", "SELECT hash('…', '…', a$b$) x");
+        shown.put("SELECT a /* 1 /* 2 */ secret */ + -- secret\n b", "SELECT a + b");
+        shown.put("SELECT hash(E'a\\' secret')", "SELECT hash(E'…' …");
+        shown.put("DO $$BEGIN ALTER ROLE nobody PASSWORD 'secret'; END$$", "DO '…'");
+        shown.put("CREATE ROLE a PASSWORD secret", "CREATE ROLE a PASSWORD …");
+        shown.put("CREATE ROLE b PASSWORD \"secret\"", "CREATE ROLE b PASSWORD …");
+        shown.put("CREATE ROLE c IDENTIFIED BY secret", "CREATE ROLE c IDENTIFIED …");
+        shown.put("CREATE ROLE d LOGIN 'secret'", "CREATE ROLE d LOGIN '…'");
+        shown.put("CREATE ROLE e LOGIN 'secret", "CREATE ROLE e LOGIN '…' …");
+        shown.put("CREATE ROLE \"f PASSWORD 'secret'", "CREATE ROLE …");
+        shown.put("SELECT hash('it's secret')", "SELECT hash('…' …");
+        shown.put("SELECT '" + "secret".repeat(100_000) + "', nothing", "SELECT '…', nothing");
+        shown.put("SELECT " + "é+".repeat(1000) + "1", "SELECT " + "é+".repeat(330) + " …");
+
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection client = database.connect(writer)) {
+            for (String statement : shown.keySet()) {
+                assertThrows(SQLException.class, () -> runUnparsed(client, statement));
+            }
+        }
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        List<String> log = log(said(generation, GenerationEvent.Ended.class));
+
+        assertEquals(
+                List.copyOf(shown.values()),
+                log.stream()
+                        .map(line -> line.replaceFirst("(?s).*\nSTATEMENT: ", ""))
+                        .toList());
+        assertFalse(log.toString().contains("secret"), log::toString);
+    }
+
+    /** Otherwise PgJDBC refuses an unterminated string itself, and sends several statements one by one. */
+    private static void runUnparsed(Connection client, String text) throws SQLException {
+        client.unwrap(BaseConnection.class).getQueryExecutor().setPreferQueryMode(PreferQueryMode.SIMPLE);
+        try (Statement statement = client.createStatement()) {
+            statement.setEscapeProcessing(false);
+            statement.execute(text);
+        }
+    }
+
+    @Test
+    void givenVeryLongStatements_whenTheyAreCounted_thenOnlyTheirBeginningsAreKept() throws Exception {
+        String padding = "ä".repeat(200_000);
+        String comment = "/* " + padding + " */";
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection client = database.connect(writer)) {
+            run(client, "CREATE EXTENSION pg_stat_statements");
+            run(client, "CREATE TABLE note (id int, body text) " + comment);
+            run(client, "INSERT INTO note VALUES (-1, '" + padding + "') RETURNING id");
+            run(client, "SELECT id AS plain " + comment + " FROM note");
+            run(client, "SELECT 1 AS early, " + comment + " 2");
+            run(client, "SELECT id AS late " + comment + " FROM note WHERE id = -1");
+            runUnparsed(client, "SELECT; SELECT 1 AS second, - " + comment + " 2, 3; SELECT");
+            run(client, "SELECT id AS many FROM note WHERE id IN (" + "-1,2,'3',".repeat(3000) + "4)");
+            run(client, "PREPARE whole AS SELECT id AS prepared " + comment + " FROM note WHERE id < 0");
+            assertEquals("-1", ask(client, "EXECUTE whole"));
+            // Each new table makes a new entry of the same text.
+            for (int table = 0; table < 5; table++) {
+                run(client, "DROP TABLE note; CREATE TABLE note (id int); EXECUTE whole");
+            }
+
+            assertEquals("t", ask(client, "SELECT max(octet_length(query)) <= 8192 FROM pg_stat_statements"));
+            assertEquals("6", ask(client, "SELECT count(*) FROM pg_stat_statements WHERE query LIKE 'PREPARE whole%'"));
+        }
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        List<GenerationEvent> said = said(generation, GenerationEvent.Ended.class);
+
+        assertEquals(
+                "INSERT INTO note VALUES ($1, $2) RETURNING id",
+                figures(said, "INSERT").text());
+        assertEquals("SELECT $1 AS second, $2, $3", figures(said, "AS second").text());
+        for (String beginning : List.of(
+                "CREATE TABLE note (id int, body text) /* ää",
+                "SELECT id AS plain /* ää",
+                "SELECT $1 AS early, /* ää",
+                "SELECT id AS late /* ää",
+                "SELECT id AS many FROM note WHERE id IN ($1,$2,$3,",
+                "PREPARE whole AS SELECT id AS prepared /* ää")) {
+            StatementFigures figures = figures(said, beginning);
+            assertEquals(1, figures.calls(), beginning);
+            assertEquals(1001, figures.text().length(), beginning);
+        }
     }
 
     @Test

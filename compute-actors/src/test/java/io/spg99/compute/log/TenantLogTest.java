@@ -120,6 +120,39 @@ class TenantLogTest {
     }
 
     @Test
+    void givenStatementsOfSeveralProcesses_whenTheirErrorsFollow_thenEachErrorHasItsOwn() {
+        assertEquals(
+                List.of("two\nlines\nSTATEMENT: SELECT b", "one\nSTATEMENT: SELECT a", "without one", "nor this"),
+                messages(
+                        "spg99_statement 34 SELECT a",
+                        "spg99_statement 35 SELECT b",
+                        "[35] client backend P0001 ERROR:  two",
+                        "\tlines",
+                        "[34] client backend P0001 ERROR:  one",
+                        "[34] client backend P0001 ERROR:  without one",
+                        "spg99_statement 36 SELECT c",
+                        "[36] client backend 57P01 FATAL:  terminating connection due to administrator command",
+                        "[36] client backend P0001 ERROR:  nor this"));
+    }
+
+    @Test
+    void givenStatementsWhoseErrorsNeverCome_whenThereAreMany_thenTheOldestAreForgotten() {
+        IntStream.rangeClosed(1, 1000).forEach(process -> log.accept("spg99_statement " + process + " SELECT a"));
+        assertEquals(
+                List.of("old", "new\nSTATEMENT: SELECT a"),
+                messages("[1] client backend P0001 ERROR:  old", "[1000] client backend P0001 ERROR:  new"));
+    }
+
+    @Test
+    void givenAMessageOfEndlessLines_whenTaken_thenOnlyItsBeginningIsThere() {
+        log.accept("[34] client backend P0001 ERROR:  first");
+        IntStream.range(0, 100_000).forEach(i -> log.accept("\tline " + i));
+        String message = taken().getFirst().message();
+        assertTrue(message.startsWith("first\nline 0\nline 1\n"), message);
+        assertEquals(TenantLog.MESSAGE_LIMIT + 1, message.length());
+    }
+
+    @Test
     void givenMoreLinesThanAreKept_whenTaken_thenTheRestIsCountedAndLaterOnesComeAgain() {
         String line = "[34] client backend P0001 ERROR:  again";
         IntStream.range(0, TenantLog.WAITING + 7).forEach(i -> log.accept(line));

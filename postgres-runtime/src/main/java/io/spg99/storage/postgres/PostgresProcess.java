@@ -475,7 +475,8 @@ public final class PostgresProcess {
             }
             lastLines.addLast(line);
         }
-        if (line.contains(NOT_LOADED)) {
+        // A tenant's error or statement may have the same words, but not at the beginning of a line.
+        if (line.startsWith("ERROR: ld.so:") && line.contains(NOT_LOADED)) {
             // Without it the server would take what its files lack for zeros, or for what the base image has.
             LOG.error("PostgreSQL is killed, for a library that it needs was not loaded: pid={} {}", pid(), line);
             kill();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
@@ -146,6 +147,24 @@ class DevOptionsIT {
         for (Path data : List.of(closed, closed.resolve("data"))) {
             assertRefused(other.isPresent() ? DevProcess.launch(other.get(), data) : DevProcess.launch(data), "--data");
         }
+    }
+
+    /** It passes every check of its files, and fails only when the base image is made. */
+    @Test
+    void givenAnInstalledPostgresThatDoesNotWork_whenStarted_thenTheStartEndsWithTheReason() throws Exception {
+        Path home = PostgresBinaries.unpack(directory.resolve("installed")).home();
+        Path catalog = home.resolve("share/postgresql/postgres.bki");
+        Files.delete(catalog); // It is a hard link to the file that all tests share.
+        Files.writeString(catalog, "# PostgreSQL 16\n");
+        List<String> wrapper = List.of("env", "SPG99_POSTGRES_HOME=" + home);
+        // Another test's image of the same version must not stand in for this one's.
+        String prepared = "-Dspg99.prepared=" + directory.resolve("prepared");
+
+        Exit exit = Exit.of(DevProcess.launch(wrapper, directory.resolve("data"), prepared));
+
+        assertEquals(1, exit.code(), exit.output());
+        assertTrue(exit.output().contains("spg99: spg99.compute.postgres.home: "), exit.output());
+        assertTrue(exit.output().contains("does not belong to PostgreSQL 17"), exit.output());
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.spg99.cluster.cli;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import io.spg99.cluster.dev.DevPlatform;
 import io.spg99.cluster.node.SettingsFile;
 import java.io.IOException;
@@ -83,6 +84,14 @@ final class DevCommand implements Callable<Integer> {
             description = "Settings that replace defaults; all of them are in docs/SETTINGS.md.")
     private @Nullable Path config;
 
+    @Option(
+            names = "--postgres-home",
+            paramLabel = "DIR",
+            description =
+                    "Run databases with the PostgreSQL 17 that is installed there, and with its extensions, such as"
+                            + " pgvector (default: SPG99_POSTGRES_HOME, else the bundled PostgreSQL).")
+    private @Nullable Path postgresHome;
+
     @Option(names = "--reset", description = "Forget everything in DIR first.")
     private boolean reset;
 
@@ -122,7 +131,10 @@ final class DevCommand implements Callable<Integer> {
     }
 
     private Config settings() {
-        return config == null ? ConfigFactory.empty() : SettingsFile.read(config);
+        Config file = config == null ? ConfigFactory.empty() : SettingsFile.read(config);
+        return postgresHome == null
+                ? file
+                : file.withValue(SettingsFile.POSTGRES_HOME, ConfigValueFactory.fromAnyRef(postgresHome.toString()));
     }
 
     private int clusterPort() {

@@ -9,12 +9,14 @@ import io.spg99.cluster.node.MemberSettings;
 import io.spg99.cluster.node.Node;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
+import io.spg99.cluster.node.SettingsFile;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -144,6 +146,9 @@ public final class DevPlatform {
             return new Start(options, directory, directory.placeForPostgres(user::canReach), user, progress).run();
         } catch (CompletionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            if (cause instanceof UserError mistake) {
+                throw mistake;
+            }
             throw new IOException("the platform did not start: " + cause.getMessage(), cause);
         }
     }
@@ -160,6 +165,7 @@ public final class DevPlatform {
                     if (!postgres.resolve("binaries").toFile().isDirectory()) {
                         progress.accept("Unpacking PostgreSQL and making the first cluster (first start only) …");
                     }
+                    warnIfPostgresHomeIsGone();
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
                 });
                 // Meanwhile: the first cluster takes longest.
@@ -179,6 +185,17 @@ public final class DevPlatform {
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
                 log.info("dev platform runs: data={} instance={}", directory.root(), directory.instance());
                 return new DevPlatform(options, directory, node, pki, apiKey);
+            }
+        }
+
+        /** An option is easily forgotten, and the errors that follow would not say why they come. */
+        private void warnIfPostgresHomeIsGone() throws IOException {
+            String home = SettingsFile.withDefaults(options.settings()).getString(SettingsFile.POSTGRES_HOME);
+            if (home.isEmpty() && InstalledPostgres.forget(postgres.resolve("binaries"))) {
+                progress.accept(
+                        "Warning: the last start used an installed PostgreSQL, and this one uses the bundled one."
+                                + " Statements that need the former's extensions or lz4 fail until you start with"
+                                + " --postgres-home again.");
             }
         }
 

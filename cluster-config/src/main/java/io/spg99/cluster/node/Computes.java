@@ -2,10 +2,12 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.input.UserError;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
 import io.spg99.compute.generation.Profile;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.storage.object.ObjectStore;
@@ -15,12 +17,15 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What a node needs to run generations. */
 final class Computes {
@@ -31,23 +36,48 @@ final class Computes {
         PostgresBinaries get() throws IOException;
     }
 
+    private static final Logger LOG = LoggerFactory.getLogger(Computes.class);
+
     private Computes() {}
 
     /**
      * PostgreSQL's programs for databases: those that an operator has installed and named, or else our own.
      *
      * @param directory for them
-     * @throws IOException also if what is named cannot be used
+     * @throws UserError if what is named cannot be used
      */
     static PostgresBinaries postgres(Config config, Unpacked own, Path directory, OsUser user) throws IOException {
-        String home = config.getString("spg99.compute.postgres.home");
+        String home = config.getString(SettingsFile.POSTGRES_HOME);
         if (home.isEmpty()) {
             return own.get();
         }
         try {
             return InstalledPostgres.open(Path.of(home), directory, user);
         } catch (IOException | InvalidPathException e) {
-            throw new IOException("spg99.compute.postgres.home: " + e.getMessage(), e);
+            throw unusable(e);
+        }
+    }
+
+    private static UserError unusable(Exception cause) {
+        String reason = cause instanceof FileSystemException ? cause.toString() : String.valueOf(cause.getMessage());
+        return new UserError(SettingsFile.POSTGRES_HOME + ": " + reason.strip().replaceAll("\\s*\\R\\s*", " "));
+    }
+
+    /** Without this trial the node would wait for ever for a system database that cannot start. */
+    private static void requireWorking(BaseImages images, ComputeNode compute) {
+        String image;
+        try {
+            image = images.ensure();
+        } catch (ImageBuildException e) {
+            throw unusable(e);
+        } catch (IOException e) {
+            LOG.warn("the installed PostgreSQL was not tried, because object storage is away: {}", e.toString());
+            return;
+        }
+        try {
+            compute.requireServerStarts(image);
+        } catch (IOException e) {
+            throw unusable(e);
         }
     }
 
@@ -93,6 +123,9 @@ final class Computes {
                         .withExtensions(config.getStringList("spg99.compute.extensions")));
         resources.addFirst(compute);
         compute.sweep();
+        if (binaries.isInstalled()) {
+            requireWorking(images, compute);
+        }
         return compute;
     }
 

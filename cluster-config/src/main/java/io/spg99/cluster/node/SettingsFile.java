@@ -19,6 +19,9 @@ import java.util.function.Function;
 /** The file of {@code --config}: settings that replace defaults. All of them are listed in docs/SETTINGS.md. */
 public final class SettingsFile {
 
+    /** The directory of an installed PostgreSQL; empty for the bundled one. */
+    public static final String POSTGRES_HOME = "spg99.compute.postgres.home";
+
     /** What the program decides, and how to tell it. By the longest path that fits. */
     static final Map<String, String> DECIDED = Map.of(
             "spg99.gateway.host", "the address is that of the node",

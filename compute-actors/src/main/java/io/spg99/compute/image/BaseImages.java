@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base images timelines begin with: one per PostgreSQL version and locale, made once, stored once in object storage,
- * used by reference.
+ * The base images timelines begin with: one per PostgreSQL version, build and locale, made once, stored once in
+ * object storage, used by reference.
  *
  * <pre>
  * object storage   images/&lt;key&gt;.tar.zst   the image, complete in itself, see StoredImages
@@ -129,7 +129,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** Key of the image that new timelines begin with. */
     public String key() {
-        return "pg" + binaries.version() + "-builtin-C.UTF-8-" + RECIPE;
+        String build = binaries.isInstalled() ? "-" + binaries.build() : "";
+        return "pg" + binaries.version() + build + "-builtin-C.UTF-8-" + RECIPE;
     }
 
     /** A new timeline's beginning on {@link #key}, with a system identifier of its own. Blocks only before {@link #ensure}. */

@@ -87,7 +87,15 @@ final class ImageBuilder {
     }
 
     /** Makes the image's files in {@code pgdata}, which must not exist; its parent must be the PostgreSQL user's. */
-    ImageInfo build(String key, Path pgdata) throws IOException {
+    ImageInfo build(String key, Path pgdata) throws ImageBuildException {
+        try {
+            return runPrograms(key, pgdata);
+        } catch (IOException e) {
+            throw new ImageBuildException(e);
+        }
+    }
+
+    private ImageInfo runPrograms(String key, Path pgdata) throws IOException {
         List<String> initdb = new ArrayList<>(List.of(binaries.program("initdb").toString(), "--pgdata=" + pgdata));
         initdb.addAll(INITDB);
         run("", initdb);
@@ -130,6 +138,9 @@ final class ImageBuilder {
     /** Checks that the shutdown checkpoint is the first record of a segment, and takes the bytes up to its end. */
     private ImageInfo inspect(String key, Path pgdata) throws IOException {
         PgControl control = PgControl.read(pgdata);
+        if (!control.hasDefaultBlockSizes()) {
+            throw new IOException("base image: PostgreSQL must be compiled with the default block and segment sizes");
+        }
         int segmentSize = control.segmentSize();
         Lsn start = control.checkpoint().segmentStart(segmentSize);
         if (!control.isShutDown()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -61,6 +62,31 @@ class InstalledExtensionsTest {
             assertThrows(SQLException.class, () -> run(owner, "CREATE EXTENSION other"));
         }
         assertTrue(generation.stop().orderly());
+    }
+
+    @Test
+    void givenALibraryThatDoesNotLoad_whenAServerIsTried_thenPostgresReasonIsTold() throws Exception {
+        Path library = home.resolve("lib/postgresql/pg_stat_statements.so");
+        Files.delete(library); // It is a hard link to the file that all tests share.
+        Files.writeString(library, "not a library");
+        database.binaries = open();
+        ComputeNode node = database.node();
+
+        IOException e = assertThrows(IOException.class, () -> node.requireServerStarts(database.image));
+
+        assertTrue(String.valueOf(e.getMessage()).contains("could not load library"), e.getMessage());
+    }
+
+    @Test
+    void givenAnInstalledPostgresOfTheBundledVersion_whenItsImageIsNamed_thenItIsAnotherOne() throws Exception {
+        try (BaseImages images = new BaseImages(
+                database.binaries,
+                database.platform.user(),
+                database.platform.objects(),
+                database.platform.directory("images"))) {
+            assertTrue(images.key().matches("pg17\\.\\d+-installed-icu\\d+-builtin-.*"), images.key());
+            assertEquals(database.image, images.key().replaceFirst("-installed-icu\\d+", ""));
+        }
     }
 
     @Test

@@ -13,125 +13,96 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A PostgreSQL that is installed on this machine, with the extensions that were installed for it.
  *
- * <p>Nothing is written there. The platform has a directory of its own, with the programs, in which all else is a symbolic link: PostgreSQL
- * looks for its files around its programs, and there the platform can add and replace some. What is installed or upgraded later is
- * found at the next start.
+ * <p>Nothing is written there. The platform has a directory of its own with copies of the programs, in which everything
+ * else is a symbolic link. PostgreSQL looks for its files there, so the platform can add and replace some. What is
+ * installed or upgraded later is found at the next start.
  */
 public final class InstalledPostgres {
 
-    private static final int MAJOR = 17;
-
-    private static final List<String> PROGRAMS = List.of("postgres", "initdb");
-
-    /** One of them is in every directory of the kind. */
-    private static final String A_LIBRARY = "plpgsql.so";
-
-    private static final String A_SHARED_FILE = "postgres.bki";
-
-    private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) ((\\d+)\\.\\d+)");
-
-    private static final Duration VERSION_DEADLINE = Duration.ofSeconds(20);
-
     private static final String NAME = "installed-";
 
-    /** There Debian and its derivatives have a version's programs and libraries. */
-    private static final String DEBIAN = "lib/postgresql/" + MAJOR;
+    /** Changes whenever the making of the platform's directory changes. */
+    private static final int RECIPE = 2;
 
-    private static final List<Layout> LAYOUTS = List.of(
-            new Layout(DEBIAN + "/bin", DEBIAN + "/lib", "share/postgresql/" + MAJOR),
-            Layout.PREFIX,
-            // A prefix that has the word in its name already.
-            new Layout("bin", "lib", "share"),
-            new Layout("bin", "lib", "share/postgresql"));
+    private static final Pattern SHARE_PATH = Pattern.compile("^share_path=(.+)$", Pattern.MULTILINE);
 
     private InstalledPostgres() {}
 
     /**
-     * @param home      what {@code lib/postgresql/17} and {@code share/postgresql/17} are in, such as {@code /usr}, or {@code bin}, {@code lib}
-     *                  and {@code share}; or the former's {@code lib/postgresql/17}
+     * @param home      has {@code bin}, {@code lib} and {@code share}, or is {@code /usr} for Debian's packages
      * @param directory for the platform's own; older ones there are removed
      * @param user      must be able to run it
      * @throws IOException if it cannot be used; the message says why
      */
     public static PostgresBinaries open(Path home, Path directory, OsUser user) throws IOException {
-        Path named = home.toAbsolutePath().normalize();
-        Path root = named.endsWith(DEBIAN) ? named.resolve("../../..").normalize() : named;
-        Optional<Layout> found = layout(root);
-        if (found.isEmpty()) {
-            throw new IOException("there is no PostgreSQL " + MAJOR + " in " + home + ": expected " + DEBIAN
-                    + " and share/postgresql/" + MAJOR + " in it, or bin, lib and share, with the server's files");
-        }
-        Layout layout = found.get();
-        for (String program : PROGRAMS) {
-            if (!Files.isExecutable(root.resolve(layout.programs()).resolve(program))) {
-                throw new IOException(
-                        "the PostgreSQL in " + home + " lacks a program: " + layout.programs() + "/" + program);
-            }
-        }
-        String version = version(root.resolve(layout.programs()).resolve("postgres"), home, user);
-        Path own = directory.toAbsolutePath().resolve(NAME + version + "-" + digest(root, layout));
+        Installation installation = Installation.find(home, user);
+        Path parent = directory.toAbsolutePath();
+        Path own = parent.resolve(NAME + installation.version() + "-" + digest(installation, parent));
         PostgresBinaries.requireShellSafe(own);
         if (!Files.isDirectory(own)) {
-            make(root, layout, own);
+            make(installation, own);
         }
-        removeOthers(own);
-        return new PostgresBinaries(own, version, layout);
+        PostgresBinaries binaries =
+                new PostgresBinaries(own, installation.version(), installation.layout(), installation.build());
+        requireRelocated(binaries, home, user);
+        for (Path other : ownDirectories(parent)) {
+            if (!other.equals(own)) {
+                FileTree.delete(other);
+            }
+        }
+        return binaries;
     }
 
-    private static Optional<Layout> layout(Path root) {
-        return LAYOUTS.stream()
-                .filter(layout -> Files.isDirectory(root.resolve(layout.programs()))
-                        && Files.exists(root.resolve(layout.libraries()).resolve(A_LIBRARY))
-                        && Files.exists(root.resolve(layout.shared()).resolve(A_SHARED_FILE)))
-                .findFirst();
+    /**
+     * Removes what {@link #open} has left in {@code directory}.
+     *
+     * @return whether there was anything
+     */
+    public static boolean forget(Path directory) throws IOException {
+        List<Path> left = ownDirectories(directory);
+        for (Path own : left) {
+            FileTree.delete(own);
+        }
+        return !left.isEmpty();
     }
 
-    private static String version(Path program, Path home, OsUser user) throws IOException {
-        String said;
-        try {
-            said = Programs.run(
-                    user,
-                    List.of(program.toString(), "--version"),
-                    PostgresProcess.environment(),
-                    "",
-                    VERSION_DEADLINE);
-        } catch (IOException e) {
-            throw new IOException(
-                    "the PostgreSQL in " + home + " cannot be run by user " + user.name() + ": " + e.getMessage(), e);
+    /** Programs that look elsewhere would miss the extension spg99, and the owners' rights on other extensions. */
+    private static void requireRelocated(PostgresBinaries binaries, Path home, OsUser user) throws IOException {
+        String output = Programs.run(
+                user,
+                List.of(binaries.program("initdb").toString(), "--show", "--auth=reject", "--pgdata=unused"),
+                PostgresProcess.environment(),
+                "",
+                Installation.PROGRAM_DEADLINE);
+        Matcher share = SHARE_PATH.matcher(output);
+        Path actual = Path.of(share.find() ? share.group(1) : "(unknown)");
+        Path expected = binaries.home().resolve(binaries.layout().shared());
+        if (!Files.exists(actual) || !Files.isSameFile(actual, expected)) {
+            throw new IOException("the PostgreSQL in " + home + " is not relocatable: a copy of its programs looks in "
+                    + actual + " instead of " + expected + "; use Debian's, PGDG's or conda-forge's packages");
         }
-        Matcher version = VERSION.matcher(said);
-        if (!version.find()) {
-            throw new IOException("the PostgreSQL in " + home + " does not tell its version: " + said.strip());
-        }
-        if (Integer.parseInt(version.group(2)) != MAJOR) {
-            throw new IOException("the PostgreSQL in " + home + " is " + version.group(1) + ", and must be " + MAJOR);
-        }
-        return version.group(1);
     }
 
-    /** Of what the directory is made of: another one where something was installed, upgraded or removed. */
-    private static String digest(Path root, Layout layout) throws IOException {
+    /** Changes when a file is installed, upgraded or removed, and when the data directory is moved. */
+    private static String digest(Installation installation, Path parent) throws IOException {
         MessageDigest digest;
         try {
             digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256", e);
         }
-        for (String part :
-                List.of(layout.programs(), layout.libraries(), layout.shared(), layout.shared() + "/extension")) {
-            for (Path file : children(root.resolve(part))) {
+        digest.update((RECIPE + " " + parent + "\n").getBytes(StandardCharsets.UTF_8));
+        for (Path directory : installation.directories()) {
+            for (Path file : Installation.children(directory)) {
                 BasicFileAttributes attributes =
                         Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
                 String line = file + " " + attributes.size() + " " + attributes.lastModifiedTime() + "\n";
@@ -141,17 +112,13 @@ public final class InstalledPostgres {
         return HexFormat.of().formatHex(digest.digest(), 0, 8);
     }
 
-    private static void make(Path root, Layout layout, Path own) throws IOException {
+    private static void make(Installation installation, Path own) throws IOException {
+        Path root = installation.root();
+        Layout layout = installation.layout();
         FileTree.makeParentOpen(own);
         Path aside = Files.createTempDirectory(own.getParent(), ".installed-");
         try {
-            Path programs = directories(aside, layout.programs());
-            for (String program : PROGRAMS) {
-                // Not a link: the program's real place is where PostgreSQL begins to look.
-                Path copy = programs.resolve(program);
-                Files.copy(root.resolve(layout.programs()).resolve(program), copy);
-                Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rwxr-xr-x"));
-            }
+            copyPrograms(installation, directories(aside, layout.programs()), own);
             linkAll(root.resolve(layout.libraries()), directories(aside, layout.libraries()));
             if (layout.programs().equals("bin")) {
                 // What the programs themselves may have been built to load from beside them.
@@ -172,6 +139,17 @@ public final class InstalledPostgres {
         }
     }
 
+    /** Links would not do, because PostgreSQL begins its search at the real place of its program. */
+    private static void copyPrograms(Installation installation, Path programs, Path own) throws IOException {
+        Optional<CondaPrefix> conda = CondaPrefix.of(installation);
+        for (String name : Installation.PROGRAMS) {
+            byte[] program = installation.program(name);
+            Path copy = Files.write(
+                    programs.resolve(name), conda.isPresent() ? conda.get().replace(program, own) : program);
+            Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+    }
+
     /** For everybody to read, whatever the umask. */
     private static Path directories(Path top, String names) throws IOException {
         Path directory = top;
@@ -184,7 +162,7 @@ public final class InstalledPostgres {
 
     /** What is there already is left as it is. */
     private static void linkAll(Path from, Path to) throws IOException {
-        for (Path file : children(from)) {
+        for (Path file : Installation.children(from)) {
             Path link = to.resolve(file.getFileName());
             if (!Files.exists(link, LinkOption.NOFOLLOW_LINKS)) {
                 Files.createSymbolicLink(link, file);
@@ -192,17 +170,9 @@ public final class InstalledPostgres {
         }
     }
 
-    private static void removeOthers(Path own) throws IOException {
-        for (Path other : children(Objects.requireNonNull(own.getParent()))) {
-            if (other.getFileName().toString().startsWith(NAME) && !other.equals(own)) {
-                FileTree.delete(other);
-            }
-        }
-    }
-
-    private static List<Path> children(Path directory) throws IOException {
-        try (Stream<Path> children = Files.list(directory)) {
-            return children.sorted().toList();
-        }
+    private static List<Path> ownDirectories(Path parent) throws IOException {
+        return Installation.children(parent).stream()
+                .filter(child -> child.getFileName().toString().startsWith(NAME))
+                .toList();
     }
 }

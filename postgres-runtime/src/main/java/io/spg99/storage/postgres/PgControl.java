@@ -32,6 +32,9 @@ public final class PgControl {
     private static final int CHECKPOINT = 32;
     private static final int REDO = 40;
     private static final int TIMELINE = 48;
+    private static final int BLOCK_SIZE = 216;
+    private static final int BLOCKS_PER_FILE = 220;
+    private static final int WAL_BLOCK_SIZE = 224;
     private static final int SEGMENT_SIZE = 228;
     private static final int NONCE = 256;
     private static final int CRC = NONCE + NONCE_LENGTH;
@@ -102,6 +105,13 @@ public final class PgControl {
     /** TLI of the last checkpoint. */
     public int timeline() {
         return bytes.getInt(TIMELINE);
+    }
+
+    /** Whether PostgreSQL was compiled for blocks of 8 kB and relation files of 1 GB, as snapshots assume. */
+    public boolean hasDefaultBlockSizes() {
+        return bytes.getInt(BLOCK_SIZE) == 8192
+                && bytes.getInt(BLOCKS_PER_FILE) == 131_072
+                && bytes.getInt(WAL_BLOCK_SIZE) == WalFiles.PAGE;
     }
 
     /** WAL segment size in bytes. */

@@ -27,8 +27,10 @@ import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
  * @param home    directory with all of it; beside it is room for libraries of ours
  * @param version for instance {@code 17.11}
  * @param layout  of {@code home}
+ * @param build   empty for the bundled PostgreSQL. For an installed one it names the version of ICU, such as
+ *                {@code installed-icu78}, because {@code initdb} writes that library's collations into the catalog.
  */
-public record PostgresBinaries(Path home, String version, Layout layout) {
+public record PostgresBinaries(Path home, String version, Layout layout, String build) {
 
     /**
      * Where things are, below one directory. PostgreSQL finds the rest from where its programs are, as it was laid out when it was built.
@@ -45,6 +47,16 @@ public record PostgresBinaries(Path home, String version, Layout layout) {
     /** In the layout of the artifact. */
     public PostgresBinaries(Path home, String version) {
         this(home, version, Layout.PREFIX);
+    }
+
+    /** The bundled PostgreSQL in another layout. */
+    public PostgresBinaries(Path home, String version, Layout layout) {
+        this(home, version, layout, "");
+    }
+
+    /** Whether an operator has installed this PostgreSQL, so that no release of the platform was tested with it. */
+    public boolean isInstalled() {
+        return !build.isEmpty();
     }
 
     private interface Source {

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -7,16 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Installations are laid out here: of our own programs, or of scripts that say what a PostgreSQL would. */
 class InstalledPostgresTest {
+
+    private static final Layout DEBIAN =
+            new Layout("lib/postgresql/17/bin", "lib/postgresql/17/lib", "share/postgresql/17");
 
     private final TestServers platform = TestServers.shared();
     private final Path home;
@@ -55,20 +61,33 @@ class InstalledPostgresTest {
     }
 
     @Test
-    void givenDebiansLayout_whenTheSystemOrTheVersionsDirectoryIsNamed_thenItIsFound() throws Exception {
-        layOutLikeDebian("17.12 (Debian 17.12-1)");
+    void givenDebiansLayout_whenAnyOfItsDirectoriesIsNamed_thenItIsFound() throws Exception {
+        layOut(DEBIAN, "17.12 (Debian 17.12-1)");
 
         PostgresBinaries binaries = open();
 
         assertEquals("17.12", binaries.version());
         assertTrue(binaries.program("postgres").endsWith("lib/postgresql/17/bin/postgres"));
         assertTrue(binaries.extensions().endsWith("share/postgresql/17/extension"));
-        assertEquals(binaries, InstalledPostgres.open(home.resolve("lib/postgresql/17"), own, platform.user()));
+        assertEquals(binaries, open(home.resolve("lib/postgresql/17")));
+        assertEquals(binaries, open(home.resolve("lib/postgresql/17/bin")));
+    }
+
+    @Test
+    void givenPgdgsLayout_whenAnyOfItsDirectoriesIsNamed_thenItIsFound() throws Exception {
+        layOut(new Layout("pgsql-17/bin", "pgsql-17/lib", "pgsql-17/share"), "17.12");
+
+        PostgresBinaries binaries = open();
+
+        assertEquals(binaries.home().resolve("share/extension"), binaries.extensions());
+        assertTrue(Files.exists(binaries.libraries().resolve("pg_stat_statements.so")));
+        assertEquals(binaries, open(home.resolve("pgsql-17")));
+        assertEquals(binaries, open(home.resolve("pgsql-17/bin")));
     }
 
     @Test
     void givenAnExtensionThatIsInstalledLater_whenOpenedAgain_thenItIsThereAndTheOldDirectoryIsNot() throws Exception {
-        layOutLikeDebian("17.12");
+        layOut(DEBIAN, "17.12");
         PostgresBinaries before = open();
 
         Files.writeString(home.resolve("share/postgresql/17/extension/vector.control"), "default_version = '1'\n");
@@ -80,35 +99,99 @@ class InstalledPostgresTest {
     }
 
     @Test
-    void givenWhatCannotBeUsed_whenOpened_thenTheMessageSaysWhy() throws Exception {
-        assertRefused("there is no PostgreSQL 17 in " + home);
+    void givenAnOpenedInstallation_whenForgotten_thenOnlyThePlatformsDirectoryIsRemoved() throws Exception {
+        layOut(DEBIAN, "17.12");
+        PostgresBinaries binaries = open();
 
-        layOutLikeDebian("16.4 (Debian 16.4-1)");
-        assertRefused("is 16.4, and must be 17");
+        assertTrue(InstalledPostgres.forget(own));
 
-        Files.delete(home.resolve("lib/postgresql/17/bin/initdb"));
-        assertRefused("lacks a program: lib/postgresql/17/bin/initdb");
+        assertFalse(Files.exists(binaries.home()));
+        assertFalse(InstalledPostgres.forget(own));
+        assertEquals(binaries, open());
     }
 
-    private void assertRefused(String why) {
-        IOException e = assertThrows(IOException.class, this::open);
+    @Test
+    void givenWhatCannotBeUsed_whenOpened_thenTheMessageSaysWhy() throws Exception {
+        assertRefused(home.resolve("nowhere"), "nowhere is not a directory");
+        assertRefused(home, "there is no PostgreSQL 17 in " + home + ": ");
+
+        layOut(new Layout("lib/postgresql/15/bin", "lib/postgresql/15/lib", "share/postgresql/15"), "15.18");
+        assertRefused(home, ", only PostgreSQL 15");
+        assertRefused(home.resolve("lib/postgresql/15"), ", only PostgreSQL 15");
+
+        layOut(DEBIAN, "16.4 (Debian 16.4-1)");
+        assertRefused(home, "is 16.4, and must be 17");
+
+        layOut(DEBIAN, "17.12");
+        writeProgram(DEBIAN, "initdb", "echo share_path=" + home.resolve(DEBIAN.shared()));
+        assertRefused(home, "is not relocatable");
+
+        Files.delete(home.resolve("lib/postgresql/17/lib/pg_stat_statements.so"));
+        assertRefused(home, "lacks the contrib extensions");
+
+        writeProgram(DEBIAN, "postgres", "echo libicuuc.so.76 is missing; exit 127");
+        assertRefused(home, "libicuuc.so.76 is missing");
+
+        Files.delete(home.resolve("lib/postgresql/17/bin/initdb"));
+        assertRefused(home, "lacks a program: lib/postgresql/17/bin/initdb");
+    }
+
+    @Test
+    void givenWhatTheServersUserCannotRead_whenOpened_thenTheMessageNamesIt() throws Exception {
+        layOut(DEBIAN, "17.12");
+        Path control = home.resolve("share/postgresql/17/extension/pg_stat_statements.control");
+        Files.setPosixFilePermissions(control, Set.of());
+        assertRefused(home, "user " + platform.user().name() + ", which has no access to " + control + ": ");
+
+        // Root may enter any directory, and PostgreSQL runs as another user then.
+        if (platform.user().switched()) {
+            Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwx------"));
+            assertRefused(home, "has no access to " + home + ": ");
+        }
+    }
+
+    @Test
+    void givenAProgramOfConda_whenItsPrefixIsReplaced_thenItsSizeAndItsOtherStringsStay() throws Exception {
+        String program = "x\0/env/share" + "\0".repeat(252) + "y\0/env/share\0/env/etc" + "\0".repeat(252);
+        CondaPrefix prefix = new CondaPrefix("/env");
+
+        byte[] replaced = prefix.replace(program.getBytes(UTF_8), Path.of("/data/own"));
+
+        assertEquals(
+                "x\0/data/own/share" + "\0".repeat(247) + "y\0/env/share\0/env/etc" + "\0".repeat(252),
+                new String(replaced, UTF_8));
+        IOException e = assertThrows(IOException.class, () -> prefix.replace(replaced, Path.of("/d".repeat(128))));
+        assertTrue(String.valueOf(e.getMessage()).contains("shorter data directory"), e.getMessage());
+    }
+
+    private void assertRefused(Path named, String why) {
+        IOException e = assertThrows(IOException.class, () -> open(named));
         assertTrue(String.valueOf(e.getMessage()).contains(why), e.getMessage());
     }
 
     private PostgresBinaries open() throws IOException {
-        return InstalledPostgres.open(home, own, platform.user());
+        return open(home);
     }
 
-    private void layOutLikeDebian(String version) throws IOException {
-        for (String program : List.of("postgres", "initdb")) {
-            Path file = write(
-                    "lib/postgresql/17/bin/" + program,
-                    "#!/bin/sh\necho '%s (PostgreSQL) %s'\n".formatted(program, version));
-            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+    private PostgresBinaries open(Path named) throws IOException {
+        return InstalledPostgres.open(named, own, platform.user());
+    }
+
+    /** Like the real one, this initdb looks for its files relative to its own place. */
+    private void layOut(Layout layout, String version) throws IOException {
+        writeProgram(layout, "postgres", "echo 'postgres (PostgreSQL) " + version + "'");
+        Path shared = Path.of(layout.programs()).relativize(Path.of(layout.shared()));
+        writeProgram(layout, "initdb", "echo \"share_path=${0%/*}/" + shared + "\"");
+        write(layout.shared() + "/postgres.bki", "");
+        for (String extension : List.of("plpgsql", "pg_stat_statements")) {
+            write(layout.libraries() + "/" + extension + ".so", "");
+            write(layout.shared() + "/extension/" + extension + ".control", "");
         }
-        write("lib/postgresql/17/lib/plpgsql.so", "");
-        write("share/postgresql/17/postgres.bki", "");
-        write("share/postgresql/17/extension/plpgsql.control", "");
+    }
+
+    private void writeProgram(Layout layout, String name, String script) throws IOException {
+        Path file = write(layout.programs() + "/" + name, "#!/bin/sh\n" + script + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     private Path write(String name, String content) throws IOException {

@@ -62,6 +62,12 @@ public sealed interface GenerationEvent extends ComputeMessage {
      */
     record HandedOver(int generation) implements GenerationEvent {}
 
+    /** The generation is still doing maintenance, or is making progress with a stop. Its owner should keep waiting. */
+    record Busy(int generation) implements GenerationEvent {}
+
+    /** The work of {@link GenerationCommand.Maintain} has ended, whether or not it is complete. */
+    record Maintained(int generation) implements GenerationEvent {}
+
     /**
      * What the server uses. Said every second by one that serves and is used, seldom by one that is not.
      *
@@ -167,8 +173,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
     }
 
     /**
-     * No process of this generation is left; nor its directory, unless it crashed while it served: that is removed a while later. The
-     * last event.
+     * The last event. No process of this generation is left. Its files are deleted in the background.
      *
      * @param orderly true if the server shut down cleanly on request
      * @param reason  what happened, for {@code last_error} and the log; no secrets

@@ -16,6 +16,8 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         POLL_STATEMENTS,
         DEFERRED_TASKS,
         SYNC_LOGINS,
+        REPORT_MAINTENANCE,
+        MAINTENANCE_LIMIT,
         STOP_AFTER_HANDOVER,
         REMOVE
     }
@@ -32,6 +34,11 @@ sealed interface InternalCommand extends GenerationCommand.Private {
 
     /** The result of the last poll of statements, sent by a step that is still running. */
     record LastStatements(List<StatementFigures> executed) implements InternalCommand {}
+
+    /** The step SETTLE has finished a part of its work. */
+    enum SettleProgressed implements InternalCommand {
+        INSTANCE
+    }
 
     /** The server accepts connections as a primary. */
     record ServerReady(long pid) implements InternalCommand {}

@@ -57,7 +57,14 @@ public sealed interface GenerationCommand extends ComputeMessage {
         }
     }
 
-    /** Gateways know the last {@link GenerationEvent.Logins}, or cannot be told: whoever has changed one goes on. No answer. */
+    /**
+     * Answers {@link GenerationEvent.Logins}.
+     *
+     * @param saved whether the catalog has that batch
+     */
+    record LoginsSaved(long batch, boolean saved) implements GenerationCommand {}
+
+    /** Answers {@link GenerationEvent.Logins} if either side is of the previous release. It does not tell a failure. */
     enum LoginsKnown implements GenerationCommand {
         INSTANCE
     }
@@ -68,6 +75,24 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * removed a while later, when the machine has time. Answers: {@link GenerationEvent.HandedOver} and Ended.
      */
     enum HandOver implements GenerationCommand {
+        INSTANCE
+    }
+
+    /**
+     * Vacuum and analyze the tables that are overdue, because the database is about to sleep. Answers, if the generation
+     * serves: {@link GenerationEvent.Busy} every few seconds, then {@link GenerationEvent.Maintained}.
+     */
+    enum Maintain implements GenerationCommand {
+        INSTANCE
+    }
+
+    /** Let the Stop that follows spend a few seconds on the tables that are overdue. No answer. */
+    enum MaintainAtStop implements GenerationCommand {
+        INSTANCE
+    }
+
+    /** A client needs the database: end the work of Maintain or MaintainAtStop at once. No answer. */
+    enum EndMaintenance implements GenerationCommand {
         INSTANCE
     }
 

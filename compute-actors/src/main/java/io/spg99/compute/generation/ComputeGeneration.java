@@ -166,7 +166,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Measure measure -> onMeasure();
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
-            case GenerationCommand.LoginsKnown known -> logins.onAcknowledged();
+            case GenerationCommand.LoginsSaved saved -> logins.onSaved(saved);
+            case GenerationCommand.LoginsKnown known -> logins.onSavedByPreviousRelease();
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
             case GenerationCommand.Maintain maintain -> maintenance.startWhileIdle();
             case GenerationCommand.MaintainAtStop maintain -> maintenance.requestAtStop();
@@ -198,6 +199,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FORWARD_LOG -> monitor.forwardLog();
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
+            case SYNC_LOGINS -> logins.onTimer();
             case REPORT_MAINTENANCE -> maintenance.report();
             case MAINTENANCE_LIMIT -> maintenance.interrupt();
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
@@ -216,7 +218,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Sampled sampled -> monitor.onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onLoginsRead(read.logins());
+            case StepResult.LoginsRead read -> onLoginsRead(read.batch());
             case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
@@ -228,7 +230,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
-            case PROBE, RELEASE_SESSIONS -> {}
+            case PROBE -> {}
+            case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case MAINTAIN -> maintenance.onEndedWhileIdle();
             case SETTLE -> onSettled();
             case MAINTAIN_AT_STOP -> shutdown.stopServerCleanly();
@@ -375,7 +378,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         timers.cancel(DEADLINE);
         monitor.start();
         statements.start();
-        if (!spec.prepareOnly()) {
+        if (spec.prepareOnly()) {
+            logins.syncLater();
+        } else {
             deferredTasks.schedule();
         }
         become(SERVING, "managed configuration holds");
@@ -395,7 +400,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         deferredTasks.measureNowOrLater();
     }
 
-    private void onLoginsRead(AgentQueries.Logins read) {
+    private void onLoginsRead(LoginReader.Batch read) {
         deferredTasks.onLoginStepEnded();
         logins.onRead(read);
     }
@@ -403,7 +408,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void onLoginStepFailed(String reason) {
         if (state != ENDING) {
             deferredTasks.onLoginStepEnded();
-            getContext().getLog().info("logins may be known late: reason={}", reason);
+            logins.onFailed(reason);
         }
     }
 

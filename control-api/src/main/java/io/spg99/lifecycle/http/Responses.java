@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.spg99.lifecycle.model.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
@@ -13,6 +14,9 @@ import org.apache.pekko.util.ByteString;
 
 /** Answers in JSON. */
 final class Responses {
+
+    /** JSON allows these control and direction characters in strings, but a terminal would obey them. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f\\u2028-\\u202e\\u2066-\\u2069]");
 
     private Responses() {}
 
@@ -49,10 +53,24 @@ final class Responses {
         return allowed == null ? response : response.addHeader(RawHeader.create("Allow", allowed.toString()));
     }
 
+    /** For a request that is answered while its work may still go on. */
+    static HttpResponse outcomeUnknown(String cause) {
+        Map<String, Object> body = new LinkedHashMap<>();
+        body.put("error", "Unavailable");
+        body.put("message", cause + ", so the outcome is unknown: check what became of the request before you retry");
+        body.put("details", Map.of());
+        body.put("outcome", "unknown");
+        return json(StatusCodes.SERVICE_UNAVAILABLE, body)
+                .addHeader(RawHeader.create("Retry-After", String.valueOf(ApiError.RETRY_AFTER)));
+    }
+
     /** As answers have it. */
     static String write(Object value) {
         try {
-            return Json.MAPPER.writeValueAsString(value);
+            return UNPRINTABLE
+                    .matcher(Json.MAPPER.writeValueAsString(value))
+                    .replaceAll(
+                            found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(
                     "answer not written as JSON: type=" + value.getClass().getSimpleName(), e);

@@ -41,7 +41,7 @@ copy() {
 copy lib "$here"/target/dist/lib/*.jar
 copy tools "$here"/target/dist/tools/*.jar
 copy client "$home"/client/target/dist/lib/*.jar
-copy docs "$home"/docs/*
+cp -R "$home/docs" "$stage/$name/docs"
 copy . "$home/spg99" "$here/node.conf"
 copy kubernetes "$here"/kubernetes/*
 # What the launcher knows it by: a name that changes with all that the JVM could have recorded.

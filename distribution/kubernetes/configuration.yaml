@@ -33,7 +33,7 @@ data:
   SPG99_TRAINING: "off"
   SPG99_JAVA_OPTS: -Xmx1g
 ---
-# A token for each pod but spg99-control-0, under the pod's name: docs/INSTALL.md has the command that fills it.
+# A token for each pod but spg99-control-0, under the pod's name: docs/operations/install.md has the command that fills it.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -7,7 +7,7 @@
  * that are made later are added to the map, so that the agent may give back what a newer snapshot has of them. Anything
  * else goes straight to the C library.
  *
- * docs/READ-THROUGH.md describes the presence map and its states; io.spg99.storage.readthrough.PresenceMap is the other
+ * docs/internals/read-through.md describes the presence map and its states; io.spg99.storage.readthrough.PresenceMap is the other
  * reader and writer. All that the two share is in "The presence map" and "The agent" below.
  *
  * PostgreSQL's processes have one thread each, and file I/O is never done in their signal handlers: the static variables

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** The lines of docs/API.md work as they stand there, one after the other, and leave out no request. */
+/** The lines of docs/reference/http-api.md work as they stand there, one after the other, and leave out no request. */
 @ExtendWith(SharedDev.class)
 @ResourceLock(SharedDev.LOCK)
 class ApiDocumentIT {
 
-    private static final Path DOCUMENT = Path.of("../docs/API.md");
+    private static final Path DOCUMENT = Path.of("../docs/reference/http-api.md");
 
     @Test
     void everyLineWorks(DevProcess dev, @TempDir Path directory) throws IOException, InterruptedException {

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A program below {@code src/test/resources/clients}, and its line in docs/CLIENTS.md.
+ * A program below {@code src/test/resources/clients}, and its line in docs/guide/connecting.md.
  *
  * @param name       of driver or framework, with the version that was tried
  * @param connect    what to write

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClientIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
-    private static final Path RECIPES = Path.of("..", "docs", "CLI.md");
+    private static final Path RECIPES = Path.of("..", "docs", "reference", "cli.md");
     private static final int LIMIT_SECONDS = 180;
 
     private static final String CLEAR_SCREEN = "\033[H\033[2J";

@@ -45,7 +45,7 @@ class ClientsIT {
     /** Where the programs run, beside links to their libraries. */
     private static final Path HOME = Path.of("target", "clients").toAbsolutePath();
 
-    private static final Path MANUAL = Path.of("..", "docs", "CLIENTS.md");
+    private static final Path MANUAL = Path.of("..", "docs", "guide", "connecting.md");
     private static final String HEAD = "| client | what to write | migrations |\n|---|---|---|\n";
     private static final int RUN_SECONDS = 120;
 

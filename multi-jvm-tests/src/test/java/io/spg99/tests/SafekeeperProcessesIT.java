@@ -209,7 +209,7 @@ class SafekeeperProcessesIT {
         try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = String.valueOf(busy.getLocalPort());
             String mine = directory.resolve("mine").toString();
-            assertRefused("use dev", call("compute", "sk1", mine, pki));
+            assertRefused("spg99 node --config FILE", call("compute", "sk1", mine, pki));
             assertRefused("--safekeeper-id", call("safekeeper", "sk4", mine, pki));
             assertRefused("--pki", call("safekeeper", "sk1", mine, foreign));
             assertRefused("--data", call("safekeeper", "sk1", foreign.toString(), pki));

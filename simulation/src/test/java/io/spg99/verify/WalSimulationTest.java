@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rules W1 to W6 under many orders of events; see docs/WAL-SIMULATION.md. */
+/** Rules W1 to W6 under many orders of events; see docs/internals/wal-simulation.md. */
 class WalSimulationTest {
 
-    /** All broken rules of docs/WAL-SIMULATION.md that 10,000 seeds notice are noticed by these. */
+    /** All broken rules of docs/internals/wal-simulation.md that 10,000 seeds notice are noticed by these. */
     private static final long SEEDS = 5_000;
 
     @BeforeAll

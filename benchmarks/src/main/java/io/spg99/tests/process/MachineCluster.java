@@ -303,7 +303,8 @@ public final class MachineCluster implements AutoCloseable {
                     .append(machines.address(machine))
                     .append(":6432");
         }
-        // As docs/CLUSTER.md says: a Gateway may be back, and the next one gone, before PgJDBC would try it again.
+        // As docs/operations/upgrades.md says: a Gateway may be back, and the next one gone, before PgJDBC would try it
+        // again.
         return "jdbc:postgresql://%s/%s?hostRecheckSeconds=0&sslmode=verify-full&sslrootcert=%s"
                 .formatted(hosts, database, authority());
     }

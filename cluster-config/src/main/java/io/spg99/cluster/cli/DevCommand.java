@@ -81,7 +81,7 @@ final class DevCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Settings that replace defaults; all of them are in docs/SETTINGS.md.")
+            description = "Settings that replace defaults; all of them are in docs/reference/settings.md.")
     private @Nullable Path config;
 
     @Option(

@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "node",
         description = {
-            "Runs one node of a cluster. 'spg99 node --config FILE', without other options, takes all from the file: docs/CLUSTER.md.",
+            "Runs one node of a cluster. 'spg99 node --config FILE', without other options, takes all settings from the file; see docs/operations/cluster.md.",
             "With --roles it is a part of a platform on this machine: a Safekeeper of one that runs as 'spg99 dev --safekeepers",
             "external', which prints the commands to use; or a node to which writers of 'spg99 dev --cluster-port N' move when",
             "their profile changes."
@@ -52,7 +52,8 @@ final class NodeCommand implements Callable<Integer> {
             names = "--roles",
             paramLabel = "ROLE",
             split = ",",
-            description = "What it does: safekeeper or generation. Every other role runs in 'spg99 dev' only.")
+            description =
+                    "The node's role: safekeeper or generation. For other roles, set spg99.node.roles in the file of --config, and omit --roles.")
     private List<String> roles = List.of();
 
     @Option(
@@ -117,7 +118,7 @@ final class NodeCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Settings that replace defaults; all of them are in docs/SETTINGS.md.")
+            description = "Settings that replace defaults; all of them are in docs/reference/settings.md.")
     private @Nullable Path config;
 
     @Spec
@@ -201,7 +202,7 @@ final class NodeCommand implements Callable<Integer> {
                 .filter(role -> roles.equals(List.of(role.word())))
                 .findFirst()
                 .orElseThrow(() -> new UserError(
-                        "--roles %s: only the role safekeeper, or generation, runs by itself for now; use dev"
+                        "--roles %s: must be either safekeeper or generation; for other roles, set spg99.node.roles in a file and run 'spg99 node --config FILE'"
                                 .formatted(String.join(",", roles))));
     }
 

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The file of {@code --config}: settings that replace defaults. All of them are listed in docs/SETTINGS.md. */
+/** The file of {@code --config}: settings that replace defaults. All of them are listed in docs/reference/settings.md. */
 public final class SettingsFile {
 
     /** The directory of an installed PostgreSQL; empty for the bundled one. */
@@ -50,7 +50,7 @@ public final class SettingsFile {
     private static final String ACTIONS = "spg99.lifecycle.lifecycle-actions";
 
     /** What only options can say where there are any. */
-    private static final Set<String> OPTIONS = Set.of("spg99.gateway.port", IDLE_TIMEOUT);
+    static final Set<String> OPTIONS = Set.of("spg99.gateway.port", IDLE_TIMEOUT);
 
     /** How a value may be meant; the first that the default can be read as is what the setting wants. */
     private static final List<Kind> KINDS = List.of(

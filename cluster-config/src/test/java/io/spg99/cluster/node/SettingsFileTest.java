@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import com.typesafe.config.Config;
 import io.spg99.cluster.input.UserError;
@@ -17,10 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SettingsFileTest {
 
-    private static final Path MANUAL = Path.of("..", "docs", "SETTINGS.md");
+    private static final Path MANUAL = Path.of("..", "docs", "reference", "settings.md");
 
-    /** Before it the manual is written by hand, after it by this test. */
-    private static final String BEGIN = "<!-- What follows is made by SettingsFileTest. -->\n\n";
+    /** The text before this marker is edited directly. This test generates the text after it. */
+    private static final String BEGIN =
+            "<!-- SettingsFileTest generates the rest of this page from the comments in the .conf files. -->\n\n";
 
     @TempDir
     private Path directory;
@@ -45,9 +47,9 @@ class SettingsFileTest {
         int begin = manual.indexOf(BEGIN) + BEGIN.length();
         String right = manual.substring(0, begin) + SettingsManual.tables().stripTrailing() + "\n";
         if (!manual.equals(right)) {
-            Path made = Path.of("target", "SETTINGS.md");
+            Path made = Path.of("target", "settings.md");
             Files.writeString(made, right);
-            assertEquals(right, manual, "a setting has changed: copy " + made.toAbsolutePath() + " to docs/");
+            fail("docs/reference/settings.md is out of date: replace it with " + made.toAbsolutePath());
         }
     }
 

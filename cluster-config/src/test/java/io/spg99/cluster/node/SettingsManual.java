@@ -18,10 +18,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The tables of docs/SETTINGS.md, made of the files that hold the defaults and of their comments. */
+/** The tables of docs/reference/settings.md, generated from the default settings and their comments. */
 final class SettingsManual {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$\\{\\?(SPG99_[A-Z0-9_]+)}");
+
+    /** As many words as fit into a line of the page. */
+    private static final Pattern LINE = Pattern.compile("(.{1,120})(?: |$)");
 
     /** By path of the setting. */
     private final Map<String, String> variables;
@@ -34,21 +37,17 @@ final class SettingsManual {
 
     static String tables() throws IOException {
         SettingsManual manual = new SettingsManual(variables());
-        // Whatever the environment of this test sets.
+        // The system properties and environment variables of this test must not reach the page.
         ConfigObject all = ConfigFactory.parseResources("spg99.conf")
-                .withFallback(ConfigFactory.defaultReference())
+                .withFallback(ConfigFactory.parseResources("reference.conf"))
+                .withOnlyPath("spg99")
                 .resolve(ConfigResolveOptions.defaults().setUseSystemEnvironment(false))
                 .getObject("spg99");
-        new TreeMap<>(all).forEach((name, part) -> {
-            // Others are system properties of this test.
-            if (part instanceof ConfigObject object) {
-                manual.object("spg99." + name, object);
-            }
-        });
+        new TreeMap<>(all).forEach((name, part) -> manual.object("spg99." + name, (ConfigObject) part));
         return manual.text.toString();
     }
 
-    /** Which environment variable sets what: in place of each is written its name, and where that turns up is its setting. */
+    /** Finds the setting of each environment variable, by parsing the files with each variable replaced by its name. */
     private static Map<String, String> variables() throws IOException {
         ClassLoader loader = SettingsManual.class.getClassLoader();
         List<URL> files = new ArrayList<>(Collections.list(loader.getResources("reference.conf")));
@@ -73,6 +72,7 @@ final class SettingsManual {
 
     private void object(String path, ConfigObject object) {
         List<Map.Entry<String, ConfigValue>> entries = object.entrySet().stream()
+                .filter(entry -> isListed(path + "." + entry.getKey()))
                 .sorted(Comparator.comparingInt(
                         entry -> entry.getValue().origin().lineNumber()))
                 .toList();
@@ -81,7 +81,7 @@ final class SettingsManual {
                 .toList();
         if (areAlike(object)) {
             heading(path, object);
-            matrix(entries);
+            matrix(path, entries);
             return;
         }
         if (!leaves.isEmpty()) {
@@ -95,25 +95,39 @@ final class SettingsManual {
                 .forEach(entry -> object(path + "." + entry.getKey(), (ConfigObject) entry.getValue()));
     }
 
+    /** Leaves out what no file can set, and Pekko's dispatchers, which are not for operators. */
+    private static boolean isListed(String path) {
+        return !path.endsWith("-dispatcher")
+                && (!SettingsFile.DECIDED.containsKey(path) || SettingsFile.OPTIONS.contains(path));
+    }
+
     private void heading(String path, ConfigObject object) {
         text.append("### `").append(path).append("`\n\n");
         String comment = comment(object);
         if (!comment.isEmpty()) {
-            text.append(comment).append("\n\n");
+            text.append(LINE.matcher(comment).replaceAll("$1\n")).append('\n');
         }
     }
 
     private void row(String path, String name, ConfigValue value) {
         List<String> meaning = new ArrayList<>();
-        meaning.add(comment(value));
+        meaning.add(meaning(path, value));
         if (variables.containsKey(path)) {
-            meaning.add("Also: environment variable `" + variables.get(path) + "`.");
+            meaning.add("Environment variable: `" + variables.get(path) + "`.");
         }
         if (SettingsFile.DECIDED.containsKey(path)) {
-            meaning.add("Not in a file: " + SettingsFile.DECIDED.get(path) + ".");
+            meaning.add("With `spg99 dev`, " + SettingsFile.DECIDED.get(path) + ".");
         }
         text.append("| `%s` | %s | %s |%n"
                 .formatted(name, value(value), String.join(" ", meaning).strip()));
+    }
+
+    private static String meaning(String path, ConfigValue value) {
+        String comment = comment(value);
+        if (comment.isEmpty()) {
+            throw new AssertionError(path + " needs a comment in its .conf file: the manual shows it as the meaning");
+        }
+        return comment;
     }
 
     private static String value(ConfigValue value) {
@@ -139,17 +153,23 @@ final class SettingsManual {
                         == 1;
     }
 
-    private void matrix(List<Map.Entry<String, ConfigValue>> objects) {
+    private void matrix(String path, List<Map.Entry<String, ConfigValue>> objects) {
         ConfigObject first = (ConfigObject) objects.getFirst().getValue();
-        text.append("| |");
+        text.append("| setting |");
         objects.forEach(object -> text.append(" `").append(object.getKey()).append("` |"));
-        text.append("\n|---|").append("---|".repeat(objects.size())).append('\n');
+        text.append(" meaning |\n|---|---|")
+                .append("---|".repeat(objects.size()))
+                .append('\n');
         first.keySet().stream().sorted().forEach(name -> {
             text.append("| `").append(name).append("` |");
             objects.forEach(object -> text.append(' ')
                     .append(value(Objects.requireNonNull(((ConfigObject) object.getValue()).get(name))))
                     .append(" |"));
-            text.append('\n');
+            // Only the first object has comments.
+            String setting = path + "." + objects.getFirst().getKey() + "." + name;
+            text.append(' ')
+                    .append(meaning(setting, Objects.requireNonNull(first.get(name))))
+                    .append(" |\n");
         });
         text.append('\n');
     }

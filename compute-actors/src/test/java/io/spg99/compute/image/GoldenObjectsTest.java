@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Objects as each format had them, written by the program that had it: docs/FORMATS.md. They must open for ever. */
+/** Objects as each format had them, written by the program that had it: docs/internals/formats.md. They must open for ever. */
 class GoldenObjectsTest {
 
     private static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");

@@ -34,7 +34,7 @@ final class Frontend {
             "COPY (SELECT 1) TO STDOUT",
             "DEALLOCATE ALL",
             "DISCARD ALL",
-            // By another name than those of the protocol: see docs/POOLING.md.
+            // By another name than those of the protocol: see docs/guide/pooling.md.
             "PREPARE sql AS SELECT 'by SQL'",
             "EXECUTE sql",
             "DEALLOCATE sql",

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class GatewaySettingsTest {
 
-    /** What CONTRACT.md says that a SQL client is told, and when. */
+    /** These defaults are part of the public contract: what a SQL client is told, and when. */
     @Test
     void givenNoSettings_whenADatabaseWakes_thenTheNoticeComesAfter5SecondsAndTheWaitEndsAfter30() {
         GatewaySettings.Times times = GatewaySettings.from(

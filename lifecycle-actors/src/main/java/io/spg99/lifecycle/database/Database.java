@@ -50,9 +50,13 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * The actor of one database. Cluster sharding runs one per database id, on the nodes with role {@code compute}. Its
  * children are the generation that writes, the pools that know its clients, and its WAL quorum.
  *
- * <p>{@link Lifecycle} has its states and transitions. Every step is persisted before it is acted on, and after a
- * restart the actor continues from its journal. It resumes a creation or deletion, and treats a writer as lost: that
- * writer died with the actor, or cannot reach a quorum once the next generation has its promises.
+ * <p>{@link Lifecycle} has its states and transitions. An event is normally persisted before it is acted on. A wake
+ * is the exception, to save time: it spawns the generation and asks for promises while {@code GenerationStarting} is
+ * written, and admits clients before {@code GenerationReady} is. The next promises are requested after a stop, with no
+ * event. docs/internals/lifecycle.md says why this is safe.
+ *
+ * <p>After a restart the actor continues from its journal. It resumes a creation or deletion, and treats a writer as
+ * lost: that writer died with the actor, or cannot reach a quorum once the next generation has its promises.
  *
  * <pre>
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestFactory;
 
 class LifecycleTest {
 
-    private static final Path DOCUMENT = Path.of("..", "docs", "lifecycle.md");
+    private static final Path DOCUMENT = Path.of("..", "docs", "internals", "lifecycle.md");
     private static final String SCALE_HEADING = "## A change of profile";
 
     static DatabaseState in(Lifecycle lifecycle) {
@@ -200,7 +200,7 @@ class LifecycleTest {
             Files.writeString(DOCUMENT, written);
             document = written;
         }
-        assertEquals(written, document, "docs/lifecycle.md does not show Lifecycle.TABLE");
+        assertEquals(written, document, "docs/internals/lifecycle.md does not show Lifecycle.TABLE");
     }
 
     /** {@code document} with the first diagram from {@code from} on replaced. */

@@ -330,7 +330,7 @@ class ClusterIT {
         }
     }
 
-    /** One after the other, as docs/CLUSTER.md says; the first of them has the Pageserver too. */
+    /** One after the other, as docs/operations/upgrades.md says; the first of them has the Pageserver too. */
     @Test
     @Order(8)
     void whenEachSafekeepersMachineIsReplacedByAnEmptyOne_thenAllSleepingDatabasesWakeWithWhatTheyHad()

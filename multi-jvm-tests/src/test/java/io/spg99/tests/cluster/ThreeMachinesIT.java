@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What docs/CLUSTER.md tells its readers to type, typed on three machines with the package. */
+/** What docs/operations/cluster.md tells its readers to type, typed on three machines with the package. */
 @Slow
 @Isolated
 class ThreeMachinesIT {
@@ -151,7 +151,8 @@ class ThreeMachinesIT {
 
     @Test
     void whenTheManualsCommandsAreTyped_thenThreeMachinesServeADatabase() throws Exception {
-        List<MatchResult> commands = COMMAND.matcher(Files.readString(Path.of("..", "docs", "CLUSTER.md")))
+        List<MatchResult> commands = COMMAND.matcher(
+                        Files.readString(Path.of("..", "docs", "operations", "cluster.md")))
                 .results()
                 .toList();
         assertTrue(commands.size() > MACHINES && commands.size() < 10, "commands: " + commands.size());

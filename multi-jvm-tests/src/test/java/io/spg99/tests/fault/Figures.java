@@ -8,7 +8,7 @@ public final class Figures {
 
     private Figures() {}
 
-    /** Prints figures, for the table in docs/FAULTS.md. */
+    /** Prints figures, for docs/benchmarks.md. */
     public static void report(String what, long... millis) {
         System.out.println("[figures] " + what + ": " + summary(millis));
     }

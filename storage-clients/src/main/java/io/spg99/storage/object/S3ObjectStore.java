@@ -334,7 +334,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             client.abortMultipartUpload(
                     request -> request.bucket(bucket).key(name).uploadId(upload));
         } catch (SdkException e) {
-            // A rule of the bucket removes it, docs/PAGESERVER.md; the first failure is the one to report.
+            // A rule of the bucket removes it (docs/operations/object-storage.md).
+            // The first failure is the one to report.
             reason.addSuppressed(e);
         }
     }

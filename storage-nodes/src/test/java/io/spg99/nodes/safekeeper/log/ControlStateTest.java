@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The control file of a timeline, as docs/FORMATS.md lists it. */
+/** The control file of a timeline, as docs/internals/formats.md lists it. */
 class ControlStateTest {
 
     /** Version 3, written by commit 5a1d9dc. */

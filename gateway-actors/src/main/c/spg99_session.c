@@ -14,7 +14,15 @@
  *   d12,1:lock_timeout0 a default that ALTER ROLE or ALTER DATABASE ... SET has replaced, as it was before
  *
  * without line ends in between. The numbers count occasions to ask for what is not said here (ask), changed defaults, reads of currval or
- * lastval, things that nobody can be asked for, and libraries loaded on demand. The flags: session Locks, held Cursors, local Buffers.
+ * lastval, things that nobody can be asked for, and libraries loaded on demand. The flags: session Locks, held Cursors, local Buffers,
+ * changes are Tracked (see below), the settings eXceed their limit and are left out.
+ *
+ * The startup parameter spg99.session_kind says who uses the connection:
+ *
+ *   shared      several clients. The library tracks prepared statements, channels and sequence values, and sends each
+ *               change by itself; session_changes.h has the format.
+ *   dedicated   one client. Only changed defaults matter to the Gateway.
+ *   (absent)    an older Gateway, which asks for statements and channels, and does not carry sequence values.
  *
  * A backend that is lent to another client is made to forget such names by spg99.forget = 'my.foo,my.bar', when they are reset.
  *
@@ -28,19 +36,30 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "session_channels.h"
+#include "session_sequences.h"
+#include "session_statements.h"
+#include "session_tables.h"
 #include "spg99_postgres.h"
 
 PG_MODULE_MAGIC;
 
 #define REPORT "spg99.session"
 #define WANTED "spg99.session_report"
+#define KIND "spg99.session_kind"
 #define FORGET "spg99.forget"
 
-/* So many names are told of. A session that makes up more is not to be carried. */
-#define MAX_CUSTOM 200
+/* So many names are reported, including WANTED and KIND. A session that defines more cannot be carried. */
+#define MAX_CUSTOM 201
 
-/* The same for what is longer. */
-#define MAX_REPORT (1 << 20)
+/* The same for the bytes of all settings. Each report repeats them, so this limits what one SET can cost. */
+#define MAX_SETTINGS (64 << 10)
+
+/* An older Gateway does not know the flag X, and expects its own limit. */
+#define MAX_SETTINGS_UNTRACKED (1 << 20)
+
+/* A longer default is not reported. Open sessions then get the new one. */
+#define MAX_DEFAULT 4096
 
 typedef struct
 {
@@ -54,6 +73,7 @@ static PQcommMethods methods;
 static const PQcommMethods *next_methods;
 static object_access_hook_type next_object_access_hook;
 static ProcessUtility_hook_type next_utility_hook;
+static post_parse_analyze_hook_type next_analyze_hook;
 
 static HTAB *parameters;
 static HTAB *locks;
@@ -63,6 +83,12 @@ static dlist_node *changed;
 
 /* Of this backend; the first ReadyForQuery decides. */
 static enum { UNDECIDED, SILENT, WATCHED } mode = UNDECIDED;
+/* Both come from KIND, and are false unless the backend is watched. */
+static bool tracked;
+static bool dedicated;
+
+/* The answer to the Gateway's order is in the send buffer. */
+static bool order_answered;
 
 /* What is told in the head of a report. */
 typedef struct
@@ -133,22 +159,6 @@ add_entry(Text *text, char kind, const char *name, const char *value)
 }
 
 /* ---- finding what PostgreSQL keeps to itself */
-
-/* A hash table that is not shared is in a memory context of its own, which has its name; the name stands behind the table. */
-static HTAB *
-find_table(const MemoryContextData *parent, const char *name)
-{
-    for (MemoryContextData *child = parent->firstchild; child != NULL; child = child->nextchild)
-    {
-        if (strcmp(child->name, "dynahash") == 0 && child->ident != NULL && strcmp(child->ident, name) == 0)
-        {
-            HTAB *table = (HTAB *) (child->ident - sizeof(HTAB));
-
-            return table->tabname == child->ident && table->hcxt == child ? table : NULL;
-        }
-    }
-    return NULL;
-}
 
 static MemoryContextData *
 find_context(const char *name)
@@ -321,47 +331,73 @@ find_order(void)
 }
 
 static void
-write_report(void)
+collect_settings(void)
 {
-    char head[200];
     struct config_generic *order = find_order();
-    int length;
 
     look_for_customs();
     if (order != NULL)
         obey(order);
     entries.length = 0;
     add_settings();
-    if ((customs_left_out || entries.length > MAX_REPORT) && !too_much)
+    if (customs_left_out || entries.length > (tracked ? MAX_SETTINGS : MAX_SETTINGS_UNTRACKED))
     {
         too_much = true;
         now.hidden++;
+        free(entries.bytes);
+        entries = (Text){0};
     }
-    if (too_much)
-        entries.length = 0;
+}
+
+static void
+write_report(void)
+{
+    char head[200];
+    int length;
+
+    if (!too_much && !dedicated)
+        collect_settings();
     report.length = 0;
     add_bytes(&report, REPORT, sizeof(REPORT));
     length = snprintf(
-        head, sizeof(head), "1 ask=%lu defaults=%lu sequence=%lu hidden=%lu load=%lu flags=%s%s%s ", now.asks, now.defaults,
-        now.sequences, now.hidden, now.loads, now.locks > 0 ? "L" : "", now.cursors > 0 ? "C" : "", now.buffers > 0 ? "B" : "");
+        head, sizeof(head), "1 ask=%lu defaults=%lu sequence=%lu hidden=%lu load=%lu flags=%s%s%s%s%s ", now.asks,
+        now.defaults, now.sequences, now.hidden, now.loads, now.locks > 0 ? "L" : "", now.cursors > 0 ? "C" : "",
+        now.buffers > 0 ? "B" : "", tracked ? "T" : "", too_much ? "X" : "");
     add_bytes(&report, head, (size_t) length);
     add_bytes(&report, entries.bytes, entries.length);
     add_bytes(&report, defaults.bytes, defaults.length);
     add_bytes(&report, "", 1);
 }
 
+static bool
+is_set_to(const char *name, const char *expected)
+{
+    const char *value = GetConfigOption(name, true, false);
+
+    return value != NULL && strcmp(value, expected) == 0;
+}
+
 static void
 decide(void)
 {
-    const char *wanted = GetConfigOption(WANTED, true, false);
-
     mode = SILENT;
-    if (wanted == NULL || strcmp(wanted, "on") != 0)
+    if (!is_set_to(WANTED, "on"))
         return;
     locks = find_table(TopMemoryContext, "LOCALLOCK hash");
     portals = find_table(TopMemoryContext, "Portal hash");
-    if (locks != NULL && portals != NULL)
-        mode = WATCHED;
+    if (locks == NULL || portals == NULL)
+        return;
+    mode = WATCHED;
+    dedicated = is_set_to(KIND, "dedicated");
+    /* A server that was built with assertions would stop at the states that session_sequences.h gives to entries. */
+    tracked = is_set_to(KIND, "shared") && is_set_to("debug_assertions", "off");
+    if (tracked)
+    {
+        /* What a login trigger has taken belongs to none of the clients. */
+        empty_sequence_table();
+        RegisterXactCallback(channels_transaction, NULL);
+        RegisterSubXactCallback(channels_subtransaction, NULL);
+    }
 }
 
 static bool
@@ -376,11 +412,18 @@ has_news(void)
 static int
 session_putmessage(char type, const char *bytes, size_t length)
 {
+    /* EmptyQueryResponse, or an error if a cancel request has hit the order: it must be obeyed in both cases. */
+    if (tracked && (type == 'I' || type == 'E'))
+        order_answered = take_sequence_order(debug_query_string);
+    if (order_answered && type == 'I' && !IsTransactionBlock())
+        uncount_transaction(true);
     /* ReadyForQuery, outside of a transaction. */
     if (type == 'Z' && mode != SILENT && length == 1 && bytes[0] == 'I')
     {
         if (mode == UNDECIDED)
             decide();
+        if (tracked)
+            report_sequences();
         if (mode == WATCHED && has_news())
         {
             write_report();
@@ -401,6 +444,16 @@ session_putmessage(char type, const char *bytes, size_t length)
     return next_methods->putmessage(type, bytes, length);
 }
 
+/* The client's request follows the order, so one write can carry both answers. */
+static int
+session_flush(void)
+{
+    bool later = order_answered && pq_buffer_remaining_data() > 0;
+
+    order_answered = false;
+    return later ? 0 : next_methods->flush();
+}
+
 /* ---- what happens in between */
 
 /* The session reads what it took from sequences in transactions before: the pooler leaves it this backend. */
@@ -409,16 +462,16 @@ static bool keeps_sequences;
 static LocalTransactionId taking_transaction;
 
 /*
- * currval or lastval is about to run. Never may it tell what another client has taken, so nothing is left but what this transaction
- * took. A first read of something older finds nothing; from then on the session keeps its backend.
+ * currval or lastval is about to run in a shared backend whose values are not tracked. They may be another client's, so
+ * only those of this transaction are kept. The first read of an older one fails, and the Gateway then pins the session.
  */
 static void
 on_sequence_read(void)
 {
-    HTAB *table = find_table(TopMemoryContext, "Sequence values");
+    HTAB *table = sequence_table();
     bool fresh = taking_transaction == MyProc->vxid.lxid;
 
-    if (keeps_sequences)
+    if (keeps_sequences || dedicated)
         return;
     if (table != NULL)
     {
@@ -459,6 +512,12 @@ connects_elsewhere(Oid function)
     return connects;
 }
 
+static bool
+sets_sequence(Oid function)
+{
+    return function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL;
+}
+
 static void
 session_object_access(ObjectAccessType access, Oid class, Oid object, int part, void *argument)
 {
@@ -473,6 +532,10 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
             now.hidden++;
         else if (object == F_NEXTVAL)
             taking_transaction = MyProc->vxid.lxid;
+        else if (tracked && object == F_CURRVAL)
+            restore_currval();
+        else if (tracked && (object == F_LASTVAL || sets_sequence(object)))
+            restore_lastval();
         else if (object == F_CURRVAL || object == F_LASTVAL)
             on_sequence_read();
         else if (object == F_SETSEED)
@@ -498,7 +561,7 @@ remember_default(struct config_generic *record)
     {
         const char *value = GetConfigOptionResetString(record->name);
 
-        if (value != NULL)
+        if (value != NULL && strlen(value) <= MAX_DEFAULT)
             add_entry(&defaults, 'd', record->name, value);
     }
 }
@@ -528,7 +591,7 @@ note_utility(const Node *node)
         case T_UnlistenStmt:
         case T_PrepareStmt:
         case T_DeallocateStmt:
-            now.asks++;
+            now.asks += tracked ? 0 : 1;
             break;
         case T_DiscardStmt:
             now.asks++;
@@ -549,17 +612,84 @@ note_utility(const Node *node)
     }
 }
 
+/* The Gateway follows the protocol's prepared statements by itself, so a DEALLOCATE of one is not reported. */
+static bool
+changes_tracked_state(const Node *node)
+{
+    if (node->type == T_DeallocateStmt)
+    {
+        const char *name = ((const DeallocateStmt *) node)->name;
+
+        return name == NULL || sql_statement(name) != NULL;
+    }
+    return node->type == T_PrepareStmt || node->type == T_ListenStmt || node->type == T_UnlistenStmt ||
+           node->type == T_DiscardStmt;
+}
+
+static void
+report_discarded(DiscardMode target)
+{
+    if (target == DISCARD_ALL)
+    {
+        send_change('D', "", "", 0);
+        note_channel('N', NULL);
+    }
+    if (target == DISCARD_ALL || target == DISCARD_SEQUENCES)
+        report_sequences_discarded();
+}
+
+/* The statement has succeeded. */
+static void
+report_utility(const PlannedStmt *statement, const char *query)
+{
+    const Node *node = statement->utilityStmt;
+
+    if (node->type == T_PrepareStmt)
+        report_prepared(statement, query);
+    else if (node->type == T_ListenStmt)
+        note_channel('L', ((const ListenStmt *) node)->conditionname);
+    else if (node->type == T_UnlistenStmt)
+        note_channel('N', ((const UnlistenStmt *) node)->conditionname);
+    else if (node->type == T_DiscardStmt)
+        report_discarded(((const DiscardStmt *) node)->target);
+    else
+    {
+        const char *name = ((const DeallocateStmt *) node)->name;
+
+        send_change('D', name == NULL ? "" : name, "", 0);
+    }
+}
+
 static void
 session_utility(
     PlannedStmt *statement, const char *query, bool read_only, ProcessUtilityContext context, ParamListInfo parameters_,
     QueryEnvironment *environment, DestReceiver *destination, QueryCompletion *completion)
 {
+    const Node *node = statement->utilityStmt;
+    const bool reported = tracked && changes_tracked_state(node);
+
     if (mode == WATCHED)
-        note_utility(statement->utilityStmt);
-    if (next_utility_hook)
+        note_utility(node);
+    if (tracked)
+        resolve_deferred_late(node);
+    if (tracked && node->type == T_PrepareStmt && starts_with(query, DEFERRED))
+        prepare_deferred((const PrepareStmt *) node, query);
+    else if (next_utility_hook)
         next_utility_hook(statement, query, read_only, context, parameters_, environment, destination, completion);
     else
         standard_ProcessUtility(statement, query, read_only, context, parameters_, environment, destination, completion);
+    if (reported)
+        report_utility(statement, query);
+}
+
+/* Runs before PostgreSQL looks up the columns of an EXECUTE. */
+static void
+session_analyzed(ParseState *state, Query *query, JumbleState *jumble)
+{
+    if (next_analyze_hook)
+        next_analyze_hook(state, query, jumble);
+    if (tracked)
+        resolve_deferred(query->utilityStmt);
 }
 
 void
@@ -583,7 +713,10 @@ _PG_init(void)
     next_methods = PqCommMethods;
     methods = *next_methods;
     methods.putmessage = session_putmessage;
+    methods.flush = session_flush;
     PqCommMethods = &methods;
+    next_analyze_hook = post_parse_analyze_hook;
+    post_parse_analyze_hook = session_analyzed;
     next_object_access_hook = object_access_hook;
     object_access_hook = session_object_access;
     next_utility_hook = ProcessUtility_hook;

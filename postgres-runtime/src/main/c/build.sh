@@ -57,7 +57,8 @@ build_all() {
         target=$1/$name.so
         describe "$name"
         # shellcheck disable=SC3013 # dash, bash and BusyBox have -nt
-        if [ "$target" -nt "$source" ] && [ "$target" -nt "$here/spg99_postgres.h" ] && [ "$target" -nt "$0" ]; then
+        if [ "$target" -nt "$source" ] && [ "$target" -nt "$0" ] &&
+            [ -z "$(find "$here" "$sources" -name '*.h' -newer "$target")" ]; then
             continue
         fi
         if [ -z "$2" ]; then

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 _Static_assert(sizeof(void *) == 8, "64-bit only");
 
@@ -33,6 +34,7 @@ _Static_assert(sizeof(void *) == 8, "64-bit only");
 
 typedef uint32_t Oid;
 typedef uint32_t LocalTransactionId;
+typedef uint32_t SubTransactionId;
 typedef uintptr_t Datum;
 
 typedef struct
@@ -98,6 +100,7 @@ extern PGDLLEXPORT void _PG_init(void);
 #define FATAL 22
 
 #define ERRCODE_ACTIVE_SQL_TRANSACTION 16777538 /* 25001 */
+#define ERRCODE_FEATURE_NOT_SUPPORTED 1088      /* 0A000 */
 #define ERRCODE_INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
 #define ERRCODE_OBJECT_IN_USE 100663621         /* 55006 */
 #define ERRCODE_UNDEFINED_FILE 16908805         /* 58P01 */
@@ -131,6 +134,7 @@ extern int errcode(int sqlerrcode);
 extern int errmsg_internal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 extern int errhint(const char *format, ...) __attribute__((format(printf, 1, 2)));
 extern void errfinish(const char *filename, int lineno, const char *funcname);
+extern void FlushErrorState(void);
 extern void pg_re_throw(void) __attribute__((noreturn));
 
 /*** miscadmin.h, port.h, utils/pidfile.h ***/
@@ -147,6 +151,7 @@ ENUM_TYPE(BackendType);
 
 extern BackendType MyBackendType;
 extern int PostmasterPid;
+extern volatile uint32_t InterruptHoldoffCount;
 extern Oid MyDatabaseId;
 extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
@@ -162,6 +167,7 @@ extern void get_share_path(const char *program, char *path);
 /*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
 
 ENUM_TYPE(NodeTag);
+#define T_Query 66
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
 #define T_CreateEventTrigStmt 179
@@ -178,8 +184,11 @@ ENUM_TYPE(NodeTag);
 #define T_AlterDatabaseSetStmt 232
 #define T_DropdbStmt 233
 #define T_AlterSystemStmt 234
+#define T_ExplainStmt 238
+#define T_CreateTableAsStmt 239
 #define T_DiscardStmt 242
 #define T_PrepareStmt 249
+#define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
 #define T_CreateSubscriptionStmt 260
 
@@ -307,10 +316,118 @@ typedef struct
 
 typedef struct
 {
-    char skipped[120];
+    NodeTag type;
+    char *conditionname;
+} ListenStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *conditionname;
+} UnlistenStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *name;
+    List *argtypes;
+    Node *query;
+} PrepareStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *name;
+    MORE_FIELDS
+} ExecuteStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *name;
+    MORE_FIELDS
+} DeallocateStmt;
+
+typedef struct
+{
+    NodeTag type;
+    Node *query;
+    MORE_FIELDS
+} ExplainStmt;
+
+typedef struct
+{
+    NodeTag type;
+    Node *query;
+    MORE_FIELDS
+} CreateTableAsStmt;
+
+typedef struct
+{
+    NodeTag type;
+    Node *stmt;
+    MORE_FIELDS
+} RawStmt;
+
+typedef struct
+{
+    char skipped[32];
     Node *utilityStmt;
     MORE_FIELDS
+} Query;
+
+typedef struct
+{
+    char skipped[120];
+    Node *utilityStmt;
+    int stmt_location;
+    int stmt_len;
 } PlannedStmt;
+
+/*** parser/parser.h, parser/analyze.h, commands/prepare.h, tcop/tcopprot.h, utils/snapmgr.h ***/
+
+#define NAMEDATALEN 64
+
+ENUM_TYPE(RawParseMode);
+#define RAW_PARSE_DEFAULT 0
+
+typedef struct JumbleState JumbleState;
+typedef struct SnapshotData *Snapshot;
+
+typedef struct
+{
+    char skipped[8];
+    const char *p_sourcetext;
+    MORE_FIELDS
+} ParseState;
+
+typedef struct
+{
+    char skipped[16];
+    const char *query_string;
+    MORE_FIELDS
+} CachedPlanSource;
+
+typedef struct
+{
+    char skipped[64];
+    CachedPlanSource *plansource;
+    bool from_sql;
+    MORE_FIELDS
+} PreparedStatement;
+
+typedef void (*post_parse_analyze_hook_type)(ParseState *state, Query *query, JumbleState *jumble);
+
+extern post_parse_analyze_hook_type post_parse_analyze_hook;
+extern const char *debug_query_string;
+extern List *raw_parser(const char *text, RawParseMode mode);
+extern ParseState *make_parsestate(ParseState *parent);
+extern void PrepareQuery(ParseState *state, PrepareStmt *statement, int location, int length);
+extern PreparedStatement *FetchPreparedStatement(const char *name, bool must_exist);
+extern void DropPreparedStatement(const char *name, bool must_exist);
+extern Snapshot GetTransactionSnapshot(void);
+extern void PushActiveSnapshot(Snapshot snapshot);
+extern void PopActiveSnapshot(void);
 
 /*** tcop/utility.h ***/
 
@@ -357,11 +474,16 @@ typedef struct MemoryContextData
 } MemoryContextData;
 
 extern MemoryContext TopMemoryContext;
+extern MemoryContext TopTransactionContext;
+extern MemoryContext CurrentMemoryContext;
+extern void *MemoryContextAlloc(MemoryContext context, size_t size);
 extern void pfree(void *pointer);
 
 /*** utils/hsearch.h ***/
 
 ENUM_TYPE(HASHACTION);
+#define HASH_FIND 0
+#define HASH_ENTER 1
 #define HASH_REMOVE 2
 
 typedef struct HTAB HTAB;
@@ -465,12 +587,22 @@ ENUM_TYPE(XactEvent);
 #define SYNCHRONOUS_COMMIT_REMOTE_FLUSH 3 /* "on" */
 #define SYNCHRONOUS_COMMIT_REMOTE_APPLY 4
 
+ENUM_TYPE(SubXactEvent);
+#define SUBXACT_EVENT_ABORT_SUB 2
+
 typedef void (*XactCallback)(XactEvent event, void *argument);
+typedef void (*SubXactCallback)(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *argument);
 
 extern int synchronous_commit;
 extern void RegisterXactCallback(XactCallback callback, void *argument);
 extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
+extern bool XactReadOnly;
+extern void RegisterSubXactCallback(SubXactCallback callback, void *argument);
+extern SubTransactionId GetCurrentSubTransactionId(void);
+extern void StartTransactionCommand(void);
+extern void CommitTransactionCommand(void);
+extern void AbortCurrentTransaction(void);
 extern void CommandCounterIncrement(void);
 
 /*** access/xlog.h, catalog/pg_control.h ***/
@@ -524,6 +656,7 @@ typedef void (*ClientAuthentication_hook_type)(Port *port, int status);
 extern ClientAuthentication_hook_type ClientAuthentication_hook;
 extern Port *MyProcPort;
 extern const PQcommMethods *PqCommMethods;
+extern ssize_t pq_buffer_remaining_data(void);
 
 /*** storage/proc.h, storage/procarray.h, storage/latch.h, postmaster/autovacuum.h ***/
 
@@ -549,6 +682,7 @@ extern bool CountOtherDBBackends(Oid database, int *backends, int *prepared);
 
 /*** storage/ipc.h, storage/shmem.h, storage/lmgr.h, storage/bufmgr.h ***/
 
+#define RowExclusiveLock 3
 #define AccessExclusiveLock 8
 
 typedef int LOCKMODE;
@@ -557,6 +691,7 @@ typedef void (*shmem_startup_hook_type)(void);
 extern shmem_startup_hook_type shmem_startup_hook;
 extern int NLocBuffer;
 extern void *ShmemInitStruct(const char *name, size_t size, bool *found);
+extern void LockRelationOid(Oid relation, LOCKMODE mode);
 extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mode);
 
 /*** access/transam.h, catalog/pg_authid.h, catalog/pg_database.h, catalog/pg_event_trigger.h, utils/fmgroids.h ***/
@@ -569,7 +704,9 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 
 #define F_NEXTVAL 1574
 #define F_CURRVAL 1575
+#define F_SETVAL_REGCLASS_INT8 1576
 #define F_SETSEED 1599
+#define F_SETVAL_REGCLASS_INT8_BOOL 1765
 #define F_SET_CONFIG 2078
 #define F_LASTVAL 2559
 
@@ -598,6 +735,7 @@ extern Datum SysCacheGetAttrNotNull(int cache, HeapTuple tuple, int16_t attribut
 extern void ReleaseSysCache(HeapTuple tuple);
 extern void InvalidateSystemCaches(void);
 extern char *get_func_name(Oid function);
+extern char get_rel_relkind(Oid relation);
 extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
 extern bool has_privs_of_role(Oid member, Oid role);
 extern char *pg_perm_setlocale(int category, const char *locale);
@@ -611,6 +749,25 @@ extern void ResetSequenceCaches(void);
 extern int SPI_connect(void);
 extern int SPI_execute(const char *command, bool read_only, long limit);
 extern int SPI_finish(void);
+
+/*** pgstat.h ***/
+
+typedef struct
+{
+    int64_t xact_commit;
+    int64_t xact_rollback;
+    MORE_FIELDS
+} PgStat_StatDBEntry;
+
+extern PgStat_StatDBEntry *pgstat_prep_database_pending(Oid database);
+
+/*** catalog/pg_class.h, commands/sequence.h, utils/fmgrprotos.h ***/
+
+#define RELKIND_SEQUENCE 83 /* 'S' */
+
+extern int64_t nextval_internal(Oid sequence, bool check_permissions);
+extern Datum lastval(FunctionCallInfo call);
+extern Datum pg_sequence_last_value(FunctionCallInfo call);
 
 /*
  * PostgreSQL defines the last three structures in its .c files, so no header can confirm them. The check knows them by

@@ -116,7 +116,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         if (!input.isEmpty() && state.is(Phase.JOINING)) {
             return;
         }
-        input.applyBackPressure(state.holdsRequests() || protocol.requests().blocked(), state.server());
+        input.applyBackPressure(state.holdsRequests() || heldBack(), state.server());
         if (!reading) {
             flushServer();
         }
@@ -126,10 +126,17 @@ final class ClientRelay implements ServerConnection.Receiver {
         if (!state.is(Phase.IDLE) && !state.is(Phase.ACTIVE)) {
             return false;
         }
+        return !heldBack();
+    }
+
+    /** Whether something other than the session's phase keeps its requests from being forwarded. */
+    private boolean heldBack() {
         // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
         boolean frozen =
                 state.is(Phase.ACTIVE) && freeze.holdsTransactions() && !status.running() && !status.blocksSwitchover();
-        return !frozen && !protocol.requests().blocked() && !status.flushingNotifications();
+        // A client that does not read its answers begins no further transaction, whose answers would pile up.
+        boolean unread = state.is(Phase.IDLE) && !client.isWritable();
+        return frozen || unread || protocol.requests().blocked() || status.flushingNotifications();
     }
 
     /** @return whether another request follows the skipped one */
@@ -171,6 +178,16 @@ final class ClientRelay implements ServerConnection.Receiver {
         if (state.is(Phase.ACTIVE)) {
             client.config().setAutoRead(writable);
         }
+        if (writable) {
+            proceedLater();
+        }
+    }
+
+    /** Writability changes in the middle of a flush, where the session is not ready for the next request. */
+    private void proceedLater() {
+        if (!input.isEmpty()) {
+            client.eventLoop().execute(this::proceed);
+        }
     }
 
     /** Answers a request that no server connection has seen with an error, as if it had failed while it ran. */
@@ -187,8 +204,11 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     void clientWritabilityChanged() {
         ServerConnection server = state.server();
-        if (server != null && state.is(Phase.ACTIVE)) {
+        if (server != null && !state.is(Phase.ABANDONED)) {
             server.backend().setReading(client.isWritable());
+        }
+        if (client.isWritable() && state.is(Phase.IDLE)) {
+            proceedLater();
         }
     }
 
@@ -205,6 +225,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         if (forClient.isReadable()) {
             traffic.sentToClient(forClient.readableBytes());
             client.write(forClient);
+            pauseIfUnread();
         } else {
             forClient.release();
         }
@@ -226,10 +247,10 @@ final class ClientRelay implements ServerConnection.Receiver {
     }
 
     private void onAnswersForwarded() {
-        if (!state.is(Phase.ACTIVE) || status.dedicated()) {
+        if (!state.is(Phase.ACTIVE)) {
             return;
         }
-        if (protocol.transactionOver()) {
+        if (!status.dedicated() && protocol.transactionOver()) {
             // Flush now, because the end of this read is reported to the connection's next session.
             client.flush();
             listener.transactionEnded();
@@ -247,5 +268,14 @@ final class ClientRelay implements ServerConnection.Receiver {
     @Override
     public void notified(ByteBuf notifications) {
         client.writeAndFlush(notifications);
+        pauseIfUnread();
+    }
+
+    /** The client may have stopped reading before the session got this connection, so no event would say it. */
+    private void pauseIfUnread() {
+        ServerConnection server = state.server();
+        if (server != null && !client.isWritable()) {
+            server.backend().setReading(false);
+        }
     }
 }

@@ -6,8 +6,10 @@ import static io.spg99.gateway.wire.PlainRequests.stringEnd;
 import io.netty.buffer.ByteBuf;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.ClientStatement;
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.Step;
 import io.spg99.gateway.wire.BackendStream;
+import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Effects;
 import io.spg99.gateway.wire.FrontendReader;
 import io.spg99.gateway.wire.PlainRequests;
@@ -38,7 +40,7 @@ final class ClientRequests {
         WANTS_SEQUENCES_DISCARDED,
         /** A statement of SQL's PREPARE must first be prepared again; see {@link #unprepared}. */
         WANTS_STATEMENT,
-        /** An answer must arrive first; see {@link #blocked}. */
+        /** An answer must arrive first (see {@link #blocked}), or the backend must read what it was sent. */
         BLOCKED,
         /** The client has sent Terminate. */
         TERMINATED,
@@ -51,7 +53,10 @@ final class ClientRequests {
             "\\s*(?:RESET\\s+(?:ROLE|ALL)|SET\\s+(?:SESSION\\s+)?ROLE\\b.*|DISCARD\\s+ALL)[\\s;]*",
             Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
+    private static final ResponseQueue.Expected OWN_QUERY = new ResponseQueue.Expected(ResponseQueue.Kind.QUERY, true);
+
     private final CarriedSession carried;
+    private final SessionMemory memory;
     /** The server connection belongs to this client alone, so nothing is rewritten. */
     private final boolean dedicated;
 
@@ -75,17 +80,19 @@ final class ClientRequests {
             SharedSessionData shared,
             int preparedPerServer,
             CarriedSession carried,
+            SessionMemory memory,
             boolean dedicated,
             RequestTracker tracker,
             ResponseQueue responses,
             BackendStream answers) {
         this.carried = carried;
+        this.memory = memory;
         this.dedicated = dedicated;
         this.tracker = tracker;
         this.responses = responses;
         this.answers = answers;
         plainRequests = new PlainRequests(reader, tracker, responses);
-        statements = new PreparedStatements(message, responses, shared.statements(), preparedPerServer);
+        statements = new PreparedStatements(message, responses, shared.statements(), memory, preparedPerServer);
         effects = new TransactionEffects(shared);
     }
 
@@ -104,7 +111,7 @@ final class ClientRequests {
 
     /** Whether forwarding waits for an answer of the backend. */
     boolean blocked() {
-        return statements.blocked();
+        return statements.blocked() || responses.full();
     }
 
     /** Whether everything that was forwarded is complete and answered. */
@@ -149,7 +156,11 @@ final class ClientRequests {
         while (outcome == Outcome.DONE) {
             FrontendReader.Unit unit = reader.next(in, index);
             if (unit == FrontendReader.Unit.NEED_MORE) {
-                break;
+                if (mayHold(in.writerIndex() - index)) {
+                    break;
+                }
+                reader.giveInParts();
+                continue;
             }
             if (unit == FrontendReader.Unit.MALFORMED) {
                 error = reader.error();
@@ -159,11 +170,17 @@ final class ClientRequests {
             int end = index + reader.length();
             if (server == null) {
                 outcome = withoutServer(unit);
+            } else if (responses.full() || !server.backend().isWritable()) {
+                // A short Bind can cause a long Parse, so the size of the input does not limit what is written.
+                outcome = Outcome.BLOCKED;
             } else if (dedicated) {
                 plainRequests.read(unit, in, index);
                 outcome = tracker.terminated() ? Outcome.TERMINATED : Outcome.DONE;
             } else if (!skippedByBackend()) {
                 message.moveTo(index, end);
+                if (carried.sequencesMissingOn(server.state())) {
+                    sendSequences(server);
+                }
                 outcome = unit == FrontendReader.Unit.PART
                         ? onPart()
                         : onMessage(unit == FrontendReader.Unit.MESSAGE, parsing);
@@ -178,6 +195,22 @@ final class ClientRequests {
         }
         in.readerIndex(index);
         return outcome;
+    }
+
+    /** Whether the session may keep these bytes of an incomplete message, and wait for the rest. */
+    private boolean mayHold(int bytes) {
+        boolean large = bytes > FrontendReader.MAX_WHOLE;
+        return memory.resize(SessionMemory.Use.PARTIAL_PARSE, large ? FrontendReader.MAX_WHOLE_PARSE : 0);
+    }
+
+    /** The query goes out together with the client's first request, so it costs no round trip. */
+    private void sendSequences(ServerConnection server) {
+        String order = carried.giveSequencesTo(server.state());
+        ByteBuf query = message.allocate(order.length() + 16);
+        ClientMessages.query(query, order);
+        message.insert(query);
+        responses.add(OWN_QUERY);
+        server.forgetUnnamed();
     }
 
     /** Drops what is left of a failed COPY, as PostgreSQL does. */
@@ -294,7 +327,7 @@ final class ClientRequests {
 
     private Outcome onParse(boolean whole, Optional<String> parsing) {
         int nameEnd = message.stringEnd(message.body());
-        String name = message.string(message.body(), nameEnd);
+        String name = message.name(message.body(), nameEnd);
         if (statements.blockIfUncertain(name)) {
             return Outcome.BLOCKED;
         }
@@ -329,6 +362,10 @@ final class ClientRequests {
                 return Outcome.DONE;
             }
         }
+        if (!name.isEmpty() && !statements.hasRoomForName()) {
+            statements.refuseParse();
+            return Outcome.DONE;
+        }
         tracker.parse(name, scanner.verdict());
         effects.collectCustomNames(scanner.effects(), message, text);
         statements.parse(name, nameEnd, scanner.effects(), scanner.verdict(), parsing);
@@ -342,7 +379,7 @@ final class ClientRequests {
             error = SqlError.protocolViolation("invalid string in message");
             return Outcome.MALFORMED;
         }
-        String name = message.string(nameStart, nameEnd);
+        String name = message.name(nameStart, nameEnd);
         if (statements.blockIfUncertain(name)) {
             return Outcome.BLOCKED;
         }
@@ -384,10 +421,13 @@ final class ClientRequests {
 
     /** @return whether the SQL needs a statement of SQL's PREPARE that could not be restored on this connection */
     private boolean needsUnprepared(int text) {
-        if (carried.unprepared().isEmpty() || !beginsTransaction()) {
+        if (!carried.hasUnprepared() || !beginsTransaction()) {
             return false;
         }
-        unprepared = carried.unpreparedIn(message.utf8String(text));
+        unprepared = Optional.empty();
+        SqlScanner uses = new SqlScanner(use -> unprepared = unprepared.or(() -> carried.stepBefore(use)));
+        message.scan(text, uses);
+        uses.end();
         return unprepared.isPresent();
     }
 

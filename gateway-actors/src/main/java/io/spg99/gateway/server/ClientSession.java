@@ -8,6 +8,7 @@ import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.SessionReport;
 import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.Step;
@@ -45,6 +46,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private static final SqlError IDLE_IN_TRANSACTION =
             new SqlError("25P03", "terminating connection due to idle-in-transaction timeout");
 
+    private static final SqlError NO_ROOM = new SqlError(
+            "53200",
+            "the Gateway has no memory left for the startup parameters of this connection",
+            "Send fewer or shorter startup parameters, or close other connections to this database.");
+
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Channel client;
@@ -56,6 +62,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final long number;
 
     private final SessionState state = new SessionState();
+    private final SessionMemory memory;
     private final CarriedSession carried;
     private final ClientInput input;
     private final ClientOutput output;
@@ -84,12 +91,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         client = connection.channel;
         dispatcher = pool.dispatcher();
         shared = pool.sharedData();
-        carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned);
+        memory = shared.newSessionMemory();
+        carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned, memory);
         number = gateway.ids().incrementAndGet();
         input = new ClientInput(client);
         output = new ClientOutput(connection);
         int preparedPerServer = gateway.settings().pool().preparedPerServer();
-        protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, state, output);
+        protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, memory, state, output);
         listen = new ListenState(pool.freeze(), dispatcher.listenRestore());
         status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
         relay = new ClientRelay(connection, pool, state, status, input, output, protocol, this);
@@ -133,6 +141,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return;
         }
         pool.join(this);
+        carried.joined();
+        long startupBytes = Settings.bytes(status.parameters()) + carried.base().bytes();
+        if (!memory.resize(SessionMemory.Use.STARTUP_PARAMETERS, startupBytes)) {
+            // From JOINING the session would end without leaving the pool.
+            state.become(Phase.IDLE);
+            fail(NO_ROOM);
+            return;
+        }
         carried.base().customNames().forEach(shared.values()::addCustomName);
         client.config().setAutoRead(true);
         Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
@@ -209,9 +225,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return;
         }
         boolean afterAnother = server.beginUse(number);
+        carried.takenTo(server.state());
         List<Step> missing = SessionRestore.missingSteps(server, carried, afterAnother, shared.sequencesRead());
         if (missing.isEmpty()) {
-            carried.takenTo(server.state());
             activate(server);
         } else {
             gateway.metrics().resets.increment();
@@ -282,7 +298,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             }
             state.become(Phase.ACTIVE);
             if (refusals.isEmpty()) {
-                carried.preparedAgain(statement);
+                carried.preparedAgain(server.state(), statement);
                 relay.proceed();
             } else {
                 releaseUnlessPinned();
@@ -332,9 +348,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         pool.traffic().transactionEnded();
         if (protocol.endTransaction(server)) {
             state.become(Phase.INSPECTING);
-            String question = server.state().reports()
-                    ? SessionReport.held()
-                    : SessionReport.all(shared.values().customNames());
+            String question =
+                    SessionReport.question(server.state(), shared.values().customNames());
             server.run(question, result -> onInspected(server, result));
         } else {
             releaseUnlessPinned();
@@ -360,7 +375,6 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         if (carried.held().isEmpty()) {
             state.detach();
             state.become(Phase.IDLE);
-            server.backend().setReading(true);
             dispatcher.giveBack(server);
         } else if (!server.state().settings().equals(carried.settings())
                 && !carried.held().contains(PinReason.NOT_UNDERSTOOD)) {
@@ -391,7 +405,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return;
         } else if (output.loginCompleted() && status.hasQueuedRequest()) {
             // A listener stays in the queue, because it still needs a connection to listen on.
-            if (state.is(Phase.WAITING) && carried.held().isEmpty()) {
+            if (state.is(Phase.WAITING) && !carried.listens()) {
                 dispatcher.withdraw(this);
                 state.become(Phase.IDLE);
             }
@@ -415,11 +429,16 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         discard(server);
         protocol.forgetTransaction();
-        if (carried.held().isEmpty()) {
+        goOnElsewhere();
+    }
+
+    /** A listener needs another server connection at once. Any other session gets one with its next request. */
+    private void goOnElsewhere() {
+        if (carried.listens()) {
+            waitForServer();
+        } else {
             state.become(Phase.IDLE);
             relay.proceed();
-        } else {
-            waitForServer();
         }
     }
 
@@ -451,11 +470,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     }
 
     private void onLostWhileActive(LeaseEvent.Reason reason) {
-        if (reason == LeaseEvent.Reason.WRITER_LOST && protocol.isIdleListener()) {
-            waitForServer();
-        } else if (reason == LeaseEvent.Reason.STOPPED && protocol.isIdleListener()) {
+        if (reason == LeaseEvent.Reason.WRITER_LOST && protocol.isIdleAndMovable()) {
+            goOnElsewhere();
+        } else if (reason == LeaseEvent.Reason.STOPPED && protocol.isIdleAndMovable()) {
             // A sleeping database sends no notifications. The session listens again after another client wakes it.
             state.become(Phase.IDLE);
+            relay.proceed();
         } else {
             abort(WRITER_LOST);
         }
@@ -553,6 +573,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         input.release();
         boolean transactionOver = protocol.transactionOver();
         protocol.release();
+        memory.release();
         ServerConnection server = state.server();
         state.detach();
         if (server != null) {
@@ -564,8 +585,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     }
 
     private void returnToPool(ServerConnection server, Phase before, boolean transactionOver) {
-        boolean reusable =
-                !dedicated && transactionOver && !carried.lasts(PinReason.LOAD) && !carried.lasts(PinReason.HIDDEN);
+        boolean reusable = !dedicated
+                && transactionOver
+                && !server.runsQuery()
+                && !carried.lasts(PinReason.LOAD)
+                && !carried.lasts(PinReason.HIDDEN);
         if (reusable && before == Phase.ACTIVE && carried.held().isEmpty()) {
             dispatcher.giveBack(server);
         } else if (reusable && (before == Phase.ACTIVE || before == Phase.ABANDONED)) {

@@ -268,7 +268,13 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     /** The query may have ended before the signal arrived. An empty query absorbs it before the next session can. */
     @Override
     public void cancelDelivered(ServerConnection server) {
-        if (connections.contains(server) && server.session() == null && !server.cancelling()) {
+        if (!connections.contains(server) || server.session() != null || server.cancelling()) {
+            return;
+        }
+        if (server.runsQuery()) {
+            // It is being cleaned, and the signal may arrive after that. It is closed when it comes back.
+            server.markOutdated();
+        } else {
             server.run("", ignored -> giveBack(server));
         }
     }

@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.netty.channel.EventLoop;
 import io.spg99.gateway.console.PoolLook;
+import io.spg99.gateway.session.SessionMemory;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -29,6 +30,7 @@ final class DatabasePools {
 
     private final Supplier<EventLoop> loops;
     private final int maxPools;
+    private final SessionMemory.Budgets budgets;
     private final List<ServerPool> pools = new CopyOnWriteArrayList<>();
     /** Server connections of all. */
     private final AtomicInteger open = new AtomicInteger();
@@ -36,7 +38,8 @@ final class DatabasePools {
     private volatile boolean paused;
 
     /** @param threads that the Gateway has */
-    DatabasePools(Supplier<EventLoop> loops, int threads, int size) {
+    DatabasePools(Supplier<EventLoop> loops, int threads, int size, SessionMemory.Budgets budgets) {
+        this.budgets = budgets;
         this.loops = loops;
         maxPools = Math.clamp(size / CONNECTIONS_PER_THREAD, 1, threads);
     }
@@ -67,6 +70,11 @@ final class DatabasePools {
 
     private boolean isTaken(EventLoop loop) {
         return pools.stream().anyMatch(pool -> pool.loop().equals(loop));
+    }
+
+    /** The memory that the sessions of all pools share. */
+    SessionMemory.Budgets budgets() {
+        return budgets;
     }
 
     List<ServerPool> all() {

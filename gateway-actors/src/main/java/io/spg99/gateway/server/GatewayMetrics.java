@@ -44,9 +44,10 @@ final class GatewayMetrics {
         registry.gauge("spg99.pool.total.conns", backends);
     }
 
-    /** Server connections that nobody uses are counted where they are. */
+    /** Free server connections and the memory of sessions are counted by the pools. */
     void countIdle(MeterRegistry registry, ServerPools pools) {
         registry.gauge("spg99.pool.idle.conns", pools, ServerPools::idle);
+        registry.gauge("spg99.session.memory.bytes", pools, ServerPools::sessionBytes);
     }
 
     /** A session keeps its server connection for this reason from now on. */

@@ -67,7 +67,7 @@ public record GatewaySettings(
      * @param lifetime          not lent any more after this time
      * @param linger            kept, with the lease, for this long after the last client has gone
      * @param preparedPerServer prepared statements in one; the longest unused is closed
-     * @param statementBytes    texts of prepared statements; what does not fit pins its session
+     * @param statementBytes    for statement texts, settings and channels of all sessions; what does not fit pins
      */
     public record Pool(
             int size,

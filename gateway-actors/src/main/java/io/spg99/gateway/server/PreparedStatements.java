@@ -3,9 +3,11 @@ package io.spg99.gateway.server;
 import io.netty.buffer.ByteBuf;
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Effects;
+import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.ResponseQueue;
 import io.spg99.gateway.wire.Statement;
 import java.nio.charset.StandardCharsets;
@@ -37,12 +39,13 @@ final class PreparedStatements {
 
     /** SQL that drops one prepared statement. Drivers that do not send Close use it. */
     private static final Pattern DEALLOCATE = Pattern.compile(
-            "\\s*DEALLOCATE\\s+(?:PREPARE\\s+)?(?:\"((?:[^\"]|\"\")+)\"|([a-z_][a-z0-9_$]*))\\s*;?\\s*",
+            "\\s*DEALLOCATE\\s+(?:PREPARE\\s+)?(?:\"((?:[^\"]|\"\")++)\"|([a-z_][a-z0-9_$]*))\\s*;?\\s*",
             Pattern.CASE_INSENSITIVE);
 
     private final RequestCursor message;
     private final ResponseQueue responses;
     private final StatementCache cache;
+    private final SessionMemory memory;
     private final int maxPerServer;
     private final StatementNames names;
 
@@ -53,12 +56,18 @@ final class PreparedStatements {
     private StatementNames.@Nullable Awaited blockedOn;
 
     /** @param maxPerServer how many statements stay prepared on one server connection */
-    PreparedStatements(RequestCursor message, ResponseQueue responses, StatementCache cache, int maxPerServer) {
+    PreparedStatements(
+            RequestCursor message,
+            ResponseQueue responses,
+            StatementCache cache,
+            SessionMemory memory,
+            int maxPerServer) {
+        this.memory = memory;
         this.message = message;
         this.responses = responses;
         this.cache = cache;
         this.maxPerServer = maxPerServer;
-        names = new StatementNames(cache);
+        names = new StatementNames(cache, memory);
     }
 
     /** Whether forwarding waits for an answer of the backend. */
@@ -122,8 +131,18 @@ final class PreparedStatements {
     }
 
     private void forgetUnnamed() {
-        unnamed = null;
+        replaceUnnamed(null);
         message.server().forgetUnnamed();
+    }
+
+    private void replaceUnnamed(@Nullable ClientStatement next) {
+        if (bound == unnamed) {
+            bound = null;
+        }
+        unnamed = next;
+        if (next == null || !next.carried) {
+            memory.resize(SessionMemory.Use.UNNAMED_STATEMENT, 0);
+        }
     }
 
     private static byte[] serverName(ClientStatement statement) {
@@ -148,30 +167,49 @@ final class PreparedStatements {
 
     /** Forwards the start of a Parse that is too large to keep. Its statement cannot move to another connection. */
     void parseLarge(String name, int nameEnd) {
-        ServerStatement large = cache.own(UNNAMED, Effects.OPAQUE, Statement.COMMIT);
-        forwardParse(name, nameEnd, new ClientStatement(large, name.isEmpty(), false));
+        forwardParse(
+                name, nameEnd, new ClientStatement(cache.uncarried(Effects.OPAQUE, Statement.COMMIT), name.isEmpty()));
+    }
+
+    /** Whether the session may have one more named statement. Pinning would not help: it needs the name anyway. */
+    boolean hasRoomForName() {
+        return names.reserveName();
+    }
+
+    /** Replaces the Parse by a request that fails, so that the transaction and the pipeline fail as for any error. */
+    void refuseParse() {
+        ByteBuf failing = message.allocate(64);
+        ClientMessages.describe(failing, NO_STATEMENT);
+        message.replace(failing);
+        responses.add(new StatementReplies.RefusedParse());
     }
 
     /** @param parsing the settings that the meaning of the text depends on; empty if they are not known now */
     void parse(String name, int nameEnd, int effects, Statement verdict, Optional<String> parsing) {
-        byte[] body = message.copyFrom(message.after(nameEnd));
+        int from = message.after(nameEnd);
+        int bytes = message.end() - from;
+        ServerStatement statement;
         if (name.isEmpty()) {
-            boolean carried = body.length <= MAX_UNNAMED_BYTES;
-            ServerStatement own = cache.own(carried ? body : UNNAMED, effects, verdict);
-            forwardParse(name, nameEnd, new ClientStatement(own, true, carried));
-            return;
+            statement = unnamedStatement(message.copyFrom(from), effects, verdict);
+        } else {
+            statement = names.hasRoomForText(bytes)
+                    ? cache.acquire(message.copyFrom(from), parsing, effects, verdict)
+                    : cache.uncarried(effects, verdict);
         }
-        ClientStatement statement = parsing.flatMap(key -> cache.acquire(body, key, effects, verdict))
-                .map(shared -> new ClientStatement(shared, false, true))
-                .orElseGet(() -> new ClientStatement(cache.own(body, effects, verdict), false, parsing.isEmpty()));
-        forwardParse(name, nameEnd, statement);
+        forwardParse(name, nameEnd, new ClientStatement(statement, name.isEmpty()));
+    }
+
+    private ServerStatement unnamedStatement(byte[] body, int effects, Statement verdict) {
+        return body.length <= MAX_UNNAMED_BYTES && memory.resize(SessionMemory.Use.UNNAMED_STATEMENT, body.length)
+                ? cache.unnamed(body, effects, verdict)
+                : cache.uncarried(effects, verdict);
     }
 
     /** A text that the connection already has is prepared again, so that it is resolved against the current schema. */
     private void forwardParse(String name, int nameEnd, ClientStatement statement) {
         ServerConnection server = message.server();
         if (statement.unnamed) {
-            unnamed = statement;
+            replaceUnnamed(statement);
             server.rememberUnnamed(statement);
             responses.add(new UnnamedParse(statement, server, null));
             return;
@@ -257,7 +295,7 @@ final class PreparedStatements {
         }
         int nameStart = message.body() + 1;
         int nameEnd = message.stringEnd(nameStart);
-        String name = message.string(nameStart, nameEnd);
+        String name = message.name(nameStart, nameEnd);
         if (blockIfUncertain(name)) {
             return false;
         }
@@ -289,15 +327,18 @@ final class PreparedStatements {
     boolean close() {
         boolean ofStatement = message.namesStatement();
         int nameStart = message.body() + 1;
-        String name = ofStatement ? message.string(nameStart, message.stringEnd(nameStart)) : "";
+        String name = ofStatement ? message.name(nameStart, message.stringEnd(nameStart)) : "";
         if (blockIfUncertain(name)) {
             return false;
         }
         ClientStatement statement = findNamed(name);
         if (statement != null) {
-            // Other sessions may use the statement on the server, so only the client's name is dropped.
+            // Other sessions may use a carried statement on the server, so only the client's name is dropped.
             responses.add(names.take(name, statement).by(ResponseQueue.Kind.CLOSE));
-            message.rename(nameStart, message.stringEnd(nameStart), NO_STATEMENT);
+            message.rename(
+                    nameStart,
+                    message.stringEnd(nameStart),
+                    statement.carried ? NO_STATEMENT : statement.server.name());
             return true;
         }
         responses.add(ResponseQueue.Kind.CLOSE);
@@ -316,7 +357,9 @@ final class PreparedStatements {
             return "";
         }
         String quoted = matcher.group(1);
-        return quoted != null ? quoted.replace("\"\"", "\"") : matcher.group(2).toLowerCase(Locale.ROOT);
+        String name =
+                quoted != null ? quoted.replace("\"\"", "\"") : matcher.group(2).toLowerCase(Locale.ROOT);
+        return name.substring(0, Math.min(name.length(), Protocol.MAX_NAME_BYTES));
     }
 
     /** Replaces a simple query by one that deallocates the server's name of the statement. */
@@ -340,9 +383,9 @@ final class PreparedStatements {
         ByteBuf parse = message.allocate(body.length + 16);
         ClientMessages.parse(parse, UNNAMED, body);
         message.replace(parse);
-        ClientStatement statement = new ClientStatement(cache.own(body, 0, Statement.OTHER), true, true);
+        ClientStatement statement = new ClientStatement(unnamedStatement(body, 0, Statement.OTHER), true);
         ServerConnection server = message.server();
-        unnamed = statement;
+        replaceUnnamed(statement);
         server.rememberUnnamed(statement);
         server.forget(dropped.server);
         responses.add(new UnnamedParse(statement, server, names.take(name, dropped)));
@@ -392,7 +435,7 @@ final class PreparedStatements {
                 deallocation.fail();
             }
             if (unnamed == statement) {
-                unnamed = null;
+                replaceUnnamed(null);
             }
             if (server.hasUnnamed(statement)) {
                 server.forgetUnnamed();

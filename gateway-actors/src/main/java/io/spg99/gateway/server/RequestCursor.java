@@ -6,7 +6,6 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.gateway.wire.PlainRequests;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.SqlScanner;
-import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -85,8 +84,9 @@ final class RequestCursor {
         return PlainRequests.string(in(), from, to);
     }
 
-    String utf8String(int from) {
-        return new String(ByteBufUtil.getBytes(in(), from, stringEnd(from) - from, false), StandardCharsets.UTF_8);
+    /** The name of a prepared statement, as far as PostgreSQL reads it. */
+    String name(int from, int to) {
+        return PlainRequests.name(in(), from, to);
     }
 
     /** A copy of the rest of the message. */

@@ -15,6 +15,7 @@ import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -124,9 +125,11 @@ final class ServerConnection implements BackendConnection.Listener {
             @Nullable PooledSession owner,
             boolean ahead) {
         ServerConnection server = new ServerConnection(pool, listener, owner);
+        Map<String, String> all = new HashMap<>(parameters);
+        all.put(BackendReport.KIND, owner == null ? "shared" : "dedicated");
         server.backend = ahead
-                ? BackendConnection.connectAhead(pool.gateway(), lease, parameters, pool.loop(), server)
-                : BackendConnection.connect(pool.gateway(), lease, parameters, pool.loop(), server);
+                ? BackendConnection.connectAhead(pool.gateway(), lease, all, pool.loop(), server)
+                : BackendConnection.connect(pool.gateway(), lease, all, pool.loop(), server);
         return server;
     }
 
@@ -182,6 +185,8 @@ final class ServerConnection implements BackendConnection.Listener {
     void detach() {
         session = null;
         receiver = null;
+        // A slow client may have stopped it.
+        backend().setReading(true);
     }
 
     /** The backend's answer to the login, for the owner. The caller releases the buffer. */
@@ -269,12 +274,16 @@ final class ServerConnection implements BackendConnection.Listener {
         unnamed = null;
     }
 
+    /** An uncarried statement pins its session to the connection that has it. */
     boolean has(ServerStatement statement) {
-        return prepared.get(statement) != null;
+        return !statement.carried() || prepared.get(statement) != null;
     }
 
+    /** An uncarried statement is not listed, because it must never be closed to make room. */
     void remember(ServerStatement statement) {
-        prepared.put(statement, Boolean.TRUE);
+        if (statement.carried()) {
+            prepared.put(statement, Boolean.TRUE);
+        }
     }
 
     void forget(ServerStatement statement) {
@@ -296,8 +305,16 @@ final class ServerConnection implements BackendConnection.Listener {
 
     // ---- the Gateway's own requests
 
-    /** Runs the Gateway's own SQL. No request of a client may be in flight. */
+    /** Whether a query of {@link #run} is not answered yet. */
+    boolean runsQuery() {
+        return query != null;
+    }
+
+    /** Runs the Gateway's own SQL. Nothing else may be in flight, or its answer would be taken for this one's. */
     void run(String sql, Consumer<InternalQuery.Result> whenDone) {
+        if (runsQuery()) {
+            throw new IllegalStateException("cannot run a query on a server connection: another one is in flight");
+        }
         // A simple query drops the unnamed statement.
         unnamed = null;
         query = new InternalQuery();
@@ -328,6 +345,10 @@ final class ServerConnection implements BackendConnection.Listener {
     boolean parameter(String name, String value) {
         if (name.equals(BackendReport.PARAMETER)) {
             onReport(value);
+            return false;
+        }
+        if (name.equals(BackendReport.CHANGE)) {
+            // A query of the Gateway has caused it, and its caller records the result.
             return false;
         }
         if (value.equals(reported.get(name))) {

@@ -56,8 +56,7 @@ final class ServerPool implements LeaseHolder {
             String databaseId,
             Map<String, String> login) {
         this.database = database;
-        SharedSessionData shared =
-                new SharedSessionData(gateway.settings().pool().statementBytes());
+        SharedSessionData shared = new SharedSessionData(database.budgets());
         context = new PoolContext(gateway, loop, databaseId, login, shared);
         Set<PooledSession> view = Collections.unmodifiableSet(sessions);
         siblings = new SiblingPools(database, this);

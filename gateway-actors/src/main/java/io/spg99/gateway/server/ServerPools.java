@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.netty.channel.EventLoop;
+import io.spg99.gateway.session.SessionMemory;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,8 @@ final class ServerPools {
 
     private final Supplier<EventLoop> loops;
     private final int threads;
+    private final SessionMemory.Budgets budgets =
+            SessionMemory.Budgets.ofHeap(Runtime.getRuntime().maxMemory());
     private final Map<String, DatabasePools> pools = new ConcurrentHashMap<>();
     /** Since somebody last took it; pools add to it every now and then. */
     private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
@@ -31,14 +34,19 @@ final class ServerPools {
     ServerPool of(GatewayContext gateway, String databaseId, Map<String, String> login) {
         AtomicReference<ServerPool> chosen = new AtomicReference<>();
         pools.compute(databaseId, (id, known) -> {
+            GatewaySettings.Pool limits = gateway.settings().pool();
             DatabasePools all = known == null
-                    ? new DatabasePools(
-                            loops, threads, gateway.settings().pool().size())
+                    ? new DatabasePools(loops, threads, limits.size(), budgets.share(limits.statementBytes()))
                     : known;
             chosen.set(all.choose(gateway, id, login));
             return all;
         });
         return chosen.get();
+    }
+
+    /** The bytes that count against the budgets for sessions. */
+    long sessionBytes() {
+        return budgets.optional().used() + budgets.essential().used();
     }
 
     /** Server connections that nobody uses; as of a moment ago. */

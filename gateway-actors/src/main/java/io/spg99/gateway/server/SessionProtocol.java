@@ -1,25 +1,21 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.session.BackendReport;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
-import io.spg99.gateway.session.SessionReport;
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.wire.BackendStream;
 import io.spg99.gateway.wire.Effects;
 import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.RequestTracker;
 import io.spg99.gateway.wire.ResponseQueue;
-import java.util.EnumSet;
-import java.util.Optional;
-import java.util.Set;
 
 /**
  * Follows the conversation between one client and the server connections that it gets, in both directions. It knows
  * what is in flight, whether the transaction is over, and what pins the session to its connection.
  */
 final class SessionProtocol implements BackendStream.Listener {
-
-    private static final Set<PinReason> ONLY_LISTEN = EnumSet.of(PinReason.LISTEN);
 
     private final boolean dedicated;
     private final CarriedSession carried;
@@ -37,13 +33,15 @@ final class SessionProtocol implements BackendStream.Listener {
             int preparedPerServer,
             boolean dedicated,
             CarriedSession carried,
+            SessionMemory memory,
             SessionState state,
             ClientOutput output) {
         this.dedicated = dedicated;
         this.carried = carried;
         this.state = state;
         this.output = output;
-        requests = new ClientRequests(shared, preparedPerServer, carried, dedicated, tracker, responses, answers);
+        requests =
+                new ClientRequests(shared, preparedPerServer, carried, memory, dedicated, tracker, responses, answers);
         effects = requests.effects();
     }
 
@@ -126,8 +124,7 @@ final class SessionProtocol implements BackendStream.Listener {
     }
 
     void inspected(ServerConnection server, InternalQuery.Result result) {
-        carried.answered(
-                server.state(), result.failed() ? Optional.empty() : Optional.of(SessionReport.of(result.rows())));
+        carried.answered(server.state(), result);
         if (effects.namesLost()) {
             carried.keep(PinReason.HIDDEN);
         }
@@ -147,20 +144,16 @@ final class SessionProtocol implements BackendStream.Listener {
 
     /** Pins the session while it has a statement that cannot be prepared on another connection. */
     void updateStatementPin() {
-        if (requests.statements().pinsSession()) {
-            carried.hold(PinReason.STATEMENT, true);
-        } else if (!carried.hasPrepared()) {
-            carried.hold(PinReason.STATEMENT, false);
-        }
+        carried.hold(PinReason.STATEMENT, hasUncarriedStatement());
     }
 
-    boolean pinnedOnlyByListen() {
-        return carried.held().equals(ONLY_LISTEN);
+    private boolean hasUncarriedStatement() {
+        return requests.statements().pinsSession() || carried.hasUncarriedStatement();
     }
 
-    /** Whether the session does nothing but listen, which it can also do on another server connection. */
-    boolean isIdleListener() {
-        return pinnedOnlyByListen()
+    /** Whether the session is between transactions, and pinned only by what another server connection can restore. */
+    boolean isIdleAndMovable() {
+        return carried.pinnedButMovable()
                 && requests.allAnswered()
                 && answers.status() == Protocol.STATUS_IDLE
                 && !answers.midMessage();
@@ -171,6 +164,10 @@ final class SessionProtocol implements BackendStream.Listener {
     @Override
     public boolean parameter(String name, String value) {
         ServerConnection server = state.server();
+        if (server != null && name.equals(BackendReport.CHANGE)) {
+            carried.changed(server.state(), value);
+            return false;
+        }
         boolean forClient = server == null || server.parameter(name, value);
         if (server != null && !dedicated) {
             output.parametersForwarded(server.reported());
@@ -189,13 +186,13 @@ final class SessionProtocol implements BackendStream.Listener {
 
     @Override
     public boolean outlivesBackend() {
-        // The session can go on only if all that it leaves in the backend is known: nothing, or its LISTEN channels.
+        // The session can go on only if all that it leaves in the backend is known: nothing, or what can be restored.
         int unknown = carried.held().isEmpty() ? Effects.CHANGED | Effects.LOAD | Effects.HIDDEN : ~0;
         return !dedicated
                 && !carried.lasts()
                 && !effects.any(unknown)
                 && !effects.readsSequences()
-                && !requests.statements().pinsSession()
-                && (carried.held().isEmpty() || isIdleListener());
+                && !hasUncarriedStatement()
+                && (carried.held().isEmpty() || isIdleAndMovable());
     }
 }

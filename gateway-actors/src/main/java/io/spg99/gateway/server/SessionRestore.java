@@ -79,27 +79,24 @@ final class SessionRestore {
     }
 
     private void together(List<Step> steps) {
-        List<String> queries = new ArrayList<>();
+        List<Step> queries = new ArrayList<>();
         String joined = steps.stream()
                 .filter(step -> step.kind() != Step.Kind.STATEMENT)
                 .map(Step::sql)
                 .collect(Collectors.joining("\n;"));
         if (!joined.isEmpty()) {
-            queries.add(joined);
+            queries.add(new Step(Step.Kind.OTHER, "", joined));
         }
-        steps.stream()
-                .filter(step -> step.kind() == Step.Kind.STATEMENT)
-                .map(Step::sql)
-                .forEach(queries::add);
+        steps.stream().filter(step -> step.kind() == Step.Kind.STATEMENT).forEach(queries::add);
         next(queries, steps);
     }
 
-    private void next(List<String> queries, List<Step> steps) {
+    private void next(List<Step> queries, List<Step> steps) {
         if (queries.isEmpty()) {
             whenDone.accept(refusals);
             return;
         }
-        on.run(queries.getFirst(), result -> {
+        attempt(queries.getFirst(), result -> {
             if (result.failed()) {
                 oneByOne(steps);
             } else {
@@ -122,12 +119,26 @@ final class SessionRestore {
             return;
         }
         Step step = steps.getFirst();
-        on.run(step.sql(), result -> {
+        attempt(step, result -> {
             boolean again = timedOut(result) && tries > 1;
             if (!again && result.failed()) {
                 onFailed(step, result.error().orElseThrow());
             }
             step(again ? steps : steps.subList(1, steps.size()), again ? tries - 1 : TRIES);
+        });
+    }
+
+    /** A statement that fails here, for example because its table is gone, is left to fail at its own EXECUTE. */
+    private void attempt(Step step, Consumer<InternalQuery.Result> whenAnswered) {
+        on.run(step.sql(), result -> {
+            boolean refused = result.error()
+                    .filter(error -> !DONE_BEFORE.contains(error.sqlState()))
+                    .isPresent();
+            if (refused && step.kind() == Step.Kind.STATEMENT && on.state().tracks()) {
+                on.run(step.deferredSql(), whenAnswered);
+            } else {
+                whenAnswered.accept(result);
+            }
         });
     }
 

@@ -77,9 +77,9 @@ final class SessionStatus {
         return carried.suits(server.state());
     }
 
-    /** Whether the session can use this connection without changing a setting. */
+    /** Whether the session can use this connection without changing a setting or a statement. */
     boolean matches(ServerConnection server) {
-        return canUse(server) && server.state().settings().equals(carried.settings());
+        return canUse(server) && carried.matches(server.state());
     }
 
     /** Whether the session keeps its server connection between transactions. */
@@ -122,7 +122,7 @@ final class SessionStatus {
 
     /** Whether the session cannot move to another writer now. */
     boolean blocksSwitchover() {
-        return !protocol.isIdleListener();
+        return !protocol.isIdleAndMovable();
     }
 
     // ---- sleep of the database
@@ -133,7 +133,7 @@ final class SessionStatus {
                 && !running()
                 && !state.is(Phase.WAITING)
                 && !state.is(Phase.JOINING)
-                && (carried.held().isEmpty() || protocol.pinnedOnlyByListen());
+                && (carried.held().isEmpty() || carried.pinnedButMovable());
     }
 
     /** Whether a sleeping database must wake for this session. It need not for a listener, as nothing notifies. */
@@ -142,7 +142,7 @@ final class SessionStatus {
     }
 
     boolean onlyWantsToListen() {
-        return output.loginCompleted() && input.isEmpty() && protocol.pinnedOnlyByListen();
+        return output.loginCompleted() && input.isEmpty() && carried.listens() && carried.pinnedButMovable();
     }
 
     // ---- LISTEN

@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.session.StatementCache;
 
@@ -8,11 +9,17 @@ final class SharedSessionData {
 
     private final SharedValues values = new SharedValues();
     private final StatementCache statements;
+    private final SessionMemory.Budgets budgets;
     private boolean sequencesRead;
 
-    /** @param statementBytes the limit for the texts of shared prepared statements */
-    SharedSessionData(long statementBytes) {
-        statements = new StatementCache(statementBytes);
+    /** @param budgets those of the database */
+    SharedSessionData(SessionMemory.Budgets budgets) {
+        this.budgets = budgets;
+        statements = new StatementCache(budgets.optional());
+    }
+
+    SessionMemory newSessionMemory() {
+        return new SessionMemory(budgets);
     }
 
     SharedValues values() {

@@ -2,9 +2,11 @@ package io.spg99.gateway.server;
 
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
 import io.spg99.gateway.wire.ResponseQueue;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -69,9 +71,24 @@ final class StatementNames {
         }
     }
 
+    /** Roughly the heap that a name takes with its statement, apart from the text. */
+    private static final long NAME_BYTES = 256;
+
+    /** Far more than the statement cache of any driver has. A session with more is leaking them. */
+    static final int MAX_NAMES = 100_000;
+
     private final StatementCache statements;
+    private final SessionMemory memory;
     private final Map<String, ClientStatement> names = new HashMap<>();
     private final Map<String, Change> changes = new HashMap<>();
+
+    /** Statements whose names are being taken away. They are released when the backend has answered. */
+    private final Set<ClientStatement> leaving = new HashSet<>();
+
+    /** The statements that are not released yet, and the bytes of their texts. */
+    private int count;
+
+    private long textBytes;
 
     /** Statements that can be prepared on no other server connection. */
     private int uncarried;
@@ -79,8 +96,18 @@ final class StatementNames {
     /** Numbers the messages up to a Sync or a Query. After an error the backend skips only the rest of that batch. */
     private int batch;
 
-    StatementNames(StatementCache statements) {
+    StatementNames(StatementCache statements, SessionMemory memory) {
         this.statements = statements;
+        this.memory = memory;
+    }
+
+    /** Reserves the memory for one more name. */
+    boolean reserveName() {
+        return count < MAX_NAMES && memory.resize(SessionMemory.Use.STATEMENT_NAMES, (count + 1) * NAME_BYTES);
+    }
+
+    boolean hasRoomForText(int bytes) {
+        return textBytes + bytes <= statements.maxSessionBytes();
     }
 
     @Nullable
@@ -107,6 +134,8 @@ final class StatementNames {
     ResponseQueue.Expected give(String name, ClientStatement statement, ServerConnection server) {
         Change change = new Change(name, statement);
         change.give();
+        count++;
+        textBytes += statement.server.body().length;
         server.remember(statement.server);
         return new Given(change, server);
     }
@@ -131,6 +160,8 @@ final class StatementNames {
     /** The client is gone. */
     void end() {
         forget(any -> true);
+        leaving.forEach(this::release);
+        leaving.clear();
     }
 
     private void forget(Predicate<ClientStatement> which) {
@@ -145,9 +176,10 @@ final class StatementNames {
     }
 
     private void release(ClientStatement statement) {
-        if (statement.carried) {
-            statements.release(statement.server);
-        }
+        count--;
+        textBytes -= statement.server.body().length;
+        memory.resize(SessionMemory.Use.STATEMENT_NAMES, count * NAME_BYTES);
+        statements.release(statement.server);
     }
 
     private final class Given extends ResponseQueue.Expected {
@@ -179,11 +211,11 @@ final class StatementNames {
     /** Takes a name away, unless that fails: in a transaction that has failed, for instance. */
     final class Taking {
         private final Change change;
-        private boolean failed;
 
         private Taking(Change change) {
             this.change = change;
             change.take();
+            leaving.add(change.statement);
         }
 
         /** For the message that does it. */
@@ -207,13 +239,14 @@ final class StatementNames {
         }
 
         void fail() {
-            failed = true;
-            change.giveBack();
+            if (leaving.remove(change.statement)) {
+                change.giveBack();
+            }
         }
 
         /** Unless it has failed. */
         void succeed() {
-            if (!failed) {
+            if (leaving.remove(change.statement)) {
                 release(change.statement);
                 change.finish();
             }

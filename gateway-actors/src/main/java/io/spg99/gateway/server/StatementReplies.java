@@ -12,7 +12,24 @@ final class StatementReplies {
     private static final SqlError STALE =
             new SqlError("0A000", "cached plan must not change result type", "", "RevalidateCachedQuery");
 
+    private static final SqlError TOO_MANY = new SqlError(
+            "54000",
+            "too many prepared statements: the Gateway has no room for another one of this session",
+            "Close prepared statements that are no longer used, or connect with options=-c spg99.pool_mode=session.");
+
     private StatementReplies() {}
+
+    /** The answer to the failing request that stands in for a Parse for which the session has no room. */
+    static final class RefusedParse extends ResponseQueue.Expected {
+        RefusedParse() {
+            super(ResponseQueue.Kind.PARSE, false);
+        }
+
+        @Override
+        protected SqlError replacement() {
+            return TOO_MANY;
+        }
+    }
 
     /** The answer to a client's Describe. Drivers cache it, so the Gateway remembers what the client was told. */
     static final class ClientDescribe extends ResponseQueue.Expected {

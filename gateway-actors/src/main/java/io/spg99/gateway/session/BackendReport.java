@@ -18,6 +18,8 @@ import java.util.regex.Pattern;
  * @param locks     advisory locks of the session are held
  * @param cursors   cursors WITH HOLD are open
  * @param buffers   the session has memory for temporary tables: {@code temp_buffers} is fixed
+ * @param tracks    the backend sends each change of statements, channels and sequence values; see {@link #CHANGE}
+ * @param exceeds   the settings exceed the library's limit and are left out
  * @param settings  what is set in it
  * @param replaced  defaults as they were before the last change of any
  */
@@ -30,6 +32,8 @@ public record BackendReport(
         boolean locks,
         boolean cursors,
         boolean buffers,
+        boolean tracks,
+        boolean exceeds,
         Settings settings,
         Map<String, String> replaced) {
 
@@ -38,6 +42,12 @@ public record BackendReport(
 
     /** What a startup packet says to have it. */
     public static final String WANTED = "spg99.session_report";
+
+    /** The startup parameter that says whether clients share the connection: {@code shared} or {@code dedicated}. */
+    public static final String KIND = "spg99.session_kind";
+
+    /** The parameter that reports one change; {@code session_changes.h} has the format. No client is shown it. */
+    public static final String CHANGE = "spg99.change";
 
     private static final String VERSION = "1 ";
     private static final Pattern NUMBER = Pattern.compile("([a-z]+)=([0-9]+)");
@@ -74,6 +84,8 @@ public record BackendReport(
                 held.indexOf('L') > 0,
                 held.indexOf('C') > 0,
                 held.indexOf('B') > 0,
+                held.indexOf('T') > 0,
+                held.indexOf('X') > 0,
                 Settings.of(settings),
                 Map.copyOf(replaced)));
     }

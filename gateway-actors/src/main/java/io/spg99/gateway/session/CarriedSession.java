@@ -1,10 +1,11 @@
 package io.spg99.gateway.session;
 
+import io.spg99.gateway.wire.InternalQuery;
+import io.spg99.gateway.wire.SqlScanner;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,11 +34,18 @@ public final class CarriedSession {
     /** As the session has them. */
     private Settings settings;
 
-    private Map<String, String> prepared = Map.of();
-    /** Of them, what could not be prepared again where the session is: a table is gone. */
+    private final SessionMemory memory;
+    private final SqlStatements prepared;
+    /** Those of them that could not be prepared again on a backend that does not track: a table is gone. */
     private final Map<String, String> unprepared = new HashMap<>();
 
-    private List<String> channels = List.of();
+    private final Channels channels;
+    private final SequenceValues sequences;
+
+    /** The budget has no room for the settings. */
+    private boolean settingsTooLarge;
+    /** PostgreSQL's last answer was too large to keep. It is not asked again before all statements are deallocated. */
+    private boolean answerTooLarge;
 
     private final Set<PinReason> held = EnumSet.noneOf(PinReason.class);
     /** Of them, what lasts until the session ends. */
@@ -53,11 +61,23 @@ public final class CarriedSession {
      * @param interned gives the one of equal settings that all share
      * @param pinned   told of each reason when it begins
      */
-    public CarriedSession(Settings base, UnaryOperator<Settings> interned, Consumer<PinReason> pinned) {
+    public CarriedSession(
+            Settings base, UnaryOperator<Settings> interned, Consumer<PinReason> pinned, SessionMemory memory) {
+        this.memory = memory;
+        prepared = new SqlStatements(memory);
+        channels = new Channels(memory);
+        sequences = new SequenceValues(memory);
         this.interned = interned;
         this.pinned = pinned;
-        this.base = interned.apply(base);
-        settings = this.base;
+        // Not interned: the constructor does not run on the pool's event loop, to which the shared values belong.
+        this.base = base;
+        settings = base;
+    }
+
+    /** The session has joined its pool. */
+    public void joined() {
+        base = interned.apply(base);
+        settings = base;
     }
 
     public Settings base() {
@@ -87,38 +107,42 @@ public final class CarriedSession {
         hold(reason, true);
     }
 
+    /** Whether it is pinned, but only by what can be restored on another writer. */
+    public boolean pinnedButMovable() {
+        return !held.isEmpty() && held.stream().allMatch(PinReason::allowsMove);
+    }
+
     public boolean listens() {
-        return !channels.isEmpty();
+        return !channels.names().isEmpty();
     }
 
-    public boolean hasPrepared() {
-        return !prepared.isEmpty();
+    /** Whether it has a statement of SQL's PREPARE that cannot be prepared on another server connection. */
+    public boolean hasUncarriedStatement() {
+        return prepared.anyUncarried();
     }
 
-    /** Statements whose text fails where the session is; by name. */
-    public Map<String, String> unprepared() {
-        return unprepared;
+    /** Whether some of its statements are missing on its server connection, because their text fails. */
+    public boolean hasUnprepared() {
+        return !unprepared.isEmpty();
     }
 
-    /** What is to be run before a text that executes or drops one of these: PostgreSQL's answer to it is the client's. */
-    public Optional<Step> unpreparedIn(String text) {
-        String words = text.toLowerCase(Locale.ROOT);
-        boolean drops = words.contains("deallocate");
-        if (!drops && !words.contains("execute")) {
-            return Optional.empty();
-        }
-        return unprepared.entrySet().stream()
-                .filter(statement -> words.contains(statement.getKey().toLowerCase(Locale.ROOT)))
-                .findFirst()
-                .map(statement -> new Step(
-                        Step.Kind.STATEMENT,
-                        statement.getKey(),
-                        drops ? "PREPARE " + quoted(statement.getKey()) + " AS SELECT" : statement.getValue()));
+    /** What must run before this use of a statement, if it is missing. The client gets the error of that step. */
+    public Optional<Step> stepBefore(SqlScanner.Reference use) {
+        String name = use.name();
+        return Optional.ofNullable(unprepared.get(name))
+                .map(text -> use.deallocates() ? "PREPARE " + quoted(name) + " AS SELECT" : text)
+                .map(sql -> new Step(Step.Kind.STATEMENT, name, sql));
     }
 
-    /** It is there after all. */
-    public void preparedAgain(Step step) {
+    /** The step of {@link #stepBefore} has succeeded. */
+    public void preparedAgain(ServerSession server, Step step) {
         unprepared.remove(step.name());
+        server.prepared().put(step.name(), step.sql());
+    }
+
+    /** Whether the server connection already has the session's settings and statements. */
+    public boolean matches(ServerSession server) {
+        return server.settings().equals(settings) && server.prepared().equals(prepared.texts());
     }
 
     /** A new session would notice what others have left in that server connection. */
@@ -139,9 +163,7 @@ public final class CarriedSession {
 
     /** What has to be run there, in this order. */
     public List<Step> missingOn(ServerSession server) {
-        if (server.settings().equals(settings)
-                && server.prepared().equals(prepared)
-                && server.channels().equals(channels)) {
+        if (matches(server) && server.listening() == listens()) {
             return List.of();
         }
         List<Step> steps = new ArrayList<>();
@@ -152,14 +174,14 @@ public final class CarriedSession {
                         change.name(),
                         "SELECT " + change.call())));
         server.prepared().forEach((name, text) -> {
-            if (!text.equals(prepared.get(name))) {
+            if (!text.equals(prepared.texts().get(name))) {
                 steps.add(new Step(Step.Kind.OTHER, "", "DEALLOCATE " + quoted(name)));
             }
         });
-        if (!server.channels().equals(channels)) {
-            channels.forEach(channel -> steps.add(new Step(Step.Kind.OTHER, "", "LISTEN " + quoted(channel))));
+        if (!server.listening()) {
+            channels.names().forEach(channel -> steps.add(new Step(Step.Kind.OTHER, "", "LISTEN " + quoted(channel))));
         }
-        prepared.forEach((name, text) -> {
+        prepared.texts().forEach((name, text) -> {
             if (!text.equals(server.prepared().get(name))) {
                 steps.add(new Step(Step.Kind.STATEMENT, name, text));
             }
@@ -200,31 +222,113 @@ public final class CarriedSession {
         } else {
             server.assume(settings);
         }
-        Map<String, String> there = new HashMap<>(prepared);
-        there.keySet().removeAll(unprepared.keySet());
-        server.answered(Map.copyOf(there), channels);
+        recordOn(server);
         seen = server.report();
     }
 
-    /** The session goes on there, where it is put up already. */
+    private void recordOn(ServerSession server) {
+        server.forgetPrepared();
+        server.prepared().putAll(prepared.texts());
+        server.prepared().keySet().removeAll(unprepared.keySet());
+        server.listening(listens());
+    }
+
+    /** The session gets this server connection. Whatever is missing there is restored next. */
     public void takenTo(ServerSession server) {
         seen = server.report();
         unprepared.clear();
+        if (!server.tracks()) {
+            // The values would become out of date there.
+            sequences.clear();
+        }
+    }
+
+    /** Whether the backend has the sequence values of another session, or older ones. */
+    public boolean sequencesMissingOn(ServerSession server) {
+        return server.sequences() != sequences.version();
+    }
+
+    /** Returns the query that gives the backend this session's sequence values. The caller must send it. */
+    public String giveSequencesTo(ServerSession server) {
+        server.sequences(sequences.version());
+        return sequences.order();
     }
 
     // ---- what a transaction has left behind
 
-    public Next transactionEnded(ServerSession server) {
-        if (!server.reports()) {
-            return Next.ASK;
+    /** Applies a {@link BackendReport#CHANGE} that a statement of this session has caused. */
+    public void changed(ServerSession server, String change) {
+        String rest = change.substring(1);
+        switch (change.charAt(0)) {
+            case 'P' -> {
+                int nameEnd = 2 + Integer.parseInt(rest, 0, 2, 10);
+                onPrepared(server, rest.substring(2, nameEnd), rest.substring(nameEnd));
+            }
+            case 'U' -> prepared.addUncarried();
+            case 'D' -> onDeallocated(server, rest);
+            case 'L' -> channels.add(rest);
+            case 'N' -> onUnlistened(rest);
+            case 'S' -> sequences.add(rest);
+            case 'X' -> sequences.clear();
+            // A later library may report state that this Gateway cannot restore.
+            default -> keep(PinReason.HIDDEN);
         }
+        server.listening(listens());
+        server.sequences(sequences.version());
+        updatePins();
+    }
+
+    private void onPrepared(ServerSession server, String name, String text) {
+        unprepared.remove(name);
+        if (prepared.add(name, text)) {
+            server.prepared().put(name, text);
+        }
+    }
+
+    private void onDeallocated(ServerSession server, String name) {
+        if (name.isEmpty()) {
+            server.forgetPrepared();
+            statementsGone();
+        } else {
+            server.prepared().remove(name);
+            prepared.remove(name);
+        }
+    }
+
+    private void onUnlistened(String name) {
+        if (name.isEmpty()) {
+            channels.clear();
+        } else {
+            channels.remove(name);
+        }
+    }
+
+    private void updatePins() {
+        hold(PinReason.LISTEN, listens());
+        hold(PinReason.MANY_STATEMENTS, prepared.tooManyToMoveOften());
+        hold(PinReason.MEMORY, settingsTooLarge || answerTooLarge || channels.incomplete());
+    }
+
+    private void settingsAre(Settings now) {
+        settings = interned.apply(now);
+        settingsTooLarge = !memory.resize(SessionMemory.Use.SETTINGS, settings.bytes() - base.bytes());
+        updatePins();
+    }
+
+    public Next transactionEnded(ServerSession server) {
+        Next next = server.reports() ? readReport(server) : Next.ASK;
+        return answerTooLarge ? Next.NOTHING : next;
+    }
+
+    private Next readReport(ServerSession server) {
         BackendReport now = server.report().orElseThrow();
         BackendReport before = seen.orElse(now);
         if (now.equals(before)) {
             return held.contains(PinReason.NOT_UNDERSTOOD) ? Next.ASK : Next.NOTHING;
         }
         seen = server.report();
-        settings = interned.apply(now.settings().over(base));
+        // Settings that are left out are unknown. Restoring those of the startup packet might overwrite them.
+        settingsAre(now.exceeds() ? now.settings() : now.settings().over(base));
         buffers |= now.buffers();
         hold(PinReason.ADVISORY_LOCK, now.locks());
         hold(PinReason.HOLD_CURSOR, now.cursors());
@@ -249,34 +353,46 @@ public final class CarriedSession {
         }
     }
 
-    /** What PostgreSQL answered when it was asked; empty if it gave no answer. */
-    public void answered(ServerSession server, Optional<SessionReport> answer) {
+    /** Takes PostgreSQL's answer to {@link SessionReport#question}. */
+    public void answered(ServerSession server, InternalQuery.Result result) {
         seen = server.report();
-        hold(PinReason.NOT_UNDERSTOOD, answer.isEmpty());
-        if (answer.isEmpty()) {
-            return;
+        SessionReport report = SessionReport.of(result.failed() ? List.of() : result.rows());
+        answerTooLarge = result.tooLarge() || report.reasons().contains(PinReason.MEMORY);
+        hold(PinReason.NOT_UNDERSTOOD, result.failed() || answerTooLarge);
+        if (!held.contains(PinReason.NOT_UNDERSTOOD)) {
+            learn(server, report);
         }
-        SessionReport report = answer.get();
+        updatePins();
+    }
+
+    private void learn(ServerSession server, SessionReport report) {
+        hold(PinReason.TEMPORARY_OBJECT, report.reasons().contains(PinReason.TEMPORARY_OBJECT));
         if (!server.reports()) {
             server.assume(interned.apply(report.settings()));
-            settings = interned.apply(report.settings().over(base));
+            settingsAre(report.settings().over(base));
             hold(PinReason.ADVISORY_LOCK, report.reasons().contains(PinReason.ADVISORY_LOCK));
             hold(PinReason.HOLD_CURSOR, report.reasons().contains(PinReason.HOLD_CURSOR));
         }
-        hold(PinReason.LISTEN, report.reasons().contains(PinReason.LISTEN));
-        hold(PinReason.TEMPORARY_OBJECT, report.reasons().contains(PinReason.TEMPORARY_OBJECT));
-        hold(PinReason.STATEMENT, report.reasons().contains(PinReason.STATEMENT));
-        unprepared.keySet().removeAll(report.prepared().keySet());
-        Map<String, String> all = new HashMap<>(report.prepared());
-        all.putAll(unprepared);
-        prepared = Map.copyOf(all);
-        channels = report.channels();
-        server.answered(report.prepared(), channels);
+        if (!server.tracks()) {
+            unprepared.keySet().removeAll(report.prepared().keySet());
+            prepared.clear();
+            report.prepared().forEach(prepared::add);
+            unprepared.forEach(prepared::add);
+            if (report.reasons().contains(PinReason.STATEMENT)) {
+                prepared.addUncarried();
+            }
+            channels.clear();
+            report.channels().forEach(channels::add);
+            recordOn(server);
+        }
     }
 
     /** DISCARD ALL or DEALLOCATE ALL has run. */
     public void statementsGone() {
         unprepared.clear();
+        prepared.clear();
+        answerTooLarge = false;
+        updatePins();
     }
 
     /** What new sessions begin with is another now; this one keeps what it began with. */

@@ -14,10 +14,10 @@ public final class ClientStatement {
     /** It can be prepared on another server connection. */
     public final boolean carried;
 
-    public ClientStatement(ServerStatement server, boolean unnamed, boolean carried) {
+    public ClientStatement(ServerStatement server, boolean unnamed) {
         this.server = server;
         this.unnamed = unnamed;
-        this.carried = carried;
+        carried = server.carried();
     }
 
     /** Records the description that the client was given. */

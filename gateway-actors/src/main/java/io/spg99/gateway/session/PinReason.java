@@ -13,14 +13,23 @@ public enum PinReason {
     HOLD_CURSOR,
     /** LOAD: until the session ends. */
     LOAD,
-    /** It reads what it took from a sequence (currval, lastval): until the session ends. */
+    /** It reads currval or lastval on a backend that does not track their values: until the session ends. */
     SEQUENCE,
     /** State that nobody can be asked for (setseed, connections of dblink): until the session ends. */
     HIDDEN,
-    /** Prepared statements that cannot be prepared elsewhere: too large, too many, or of several statements in one text. */
+    /** Prepared statements that cannot be prepared elsewhere: the Gateway does not have their text. */
     STATEMENT,
+    /** So many statements of SQL's PREPARE that they are prepared again only after a sleep or on another writer. */
+    MANY_STATEMENTS,
+    /** The Gateway has no room for its settings or its channels. */
+    MEMORY,
     /** PostgreSQL could not be asked what the session holds. Asked again after the next transaction. */
     NOT_UNDERSTOOD;
+
+    /** Whether the session can still move to another writer, or let its database sleep. */
+    public boolean allowsMove() {
+        return this == LISTEN || this == MANY_STATEMENTS;
+    }
 
     /** As it is shown, and in metrics. */
     public String label() {

@@ -1,15 +1,20 @@
 package io.spg99.gateway.session;
 
-import java.util.List;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** What the session in a server connection consists of, as far as it is known. */
 public final class ServerSession {
 
     private Settings settings = Settings.NONE;
-    private Map<String, String> prepared = Map.of();
-    private List<String> channels = List.of();
+    private Map<String, String> prepared = new HashMap<>();
+    /** The session that has this connection listens here. A connection on which anybody listens is never free. */
+    private boolean listening;
+    /** The {@link SequenceValues#version} that the backend has. */
+    private @Nullable Object sequences;
+
     private Optional<BackendReport> report = Optional.empty();
 
     /** What is set in it, beyond what it began with. */
@@ -18,13 +23,30 @@ public final class ServerSession {
     }
 
     /** Statements of SQL's PREPARE: text by name. */
-    public Map<String, String> prepared() {
+    Map<String, String> prepared() {
         return prepared;
     }
 
-    /** Channels listened to. */
-    public List<String> channels() {
-        return channels;
+    boolean listening() {
+        return listening;
+    }
+
+    void listening(boolean now) {
+        listening = now;
+    }
+
+    @Nullable
+    Object sequences() {
+        return sequences;
+    }
+
+    void sequences(@Nullable Object version) {
+        sequences = version;
+    }
+
+    /** Its backend sends each change of statements, channels and sequence values. */
+    public boolean tracks() {
+        return report.isPresent() && report.get().tracks();
     }
 
     /** Its backend says by itself what becomes of it. */
@@ -42,12 +64,6 @@ public final class ServerSession {
         settings = interned;
     }
 
-    /** PostgreSQL was asked. */
-    void answered(Map<String, String> nowPrepared, List<String> nowChannels) {
-        prepared = nowPrepared;
-        channels = nowChannels;
-    }
-
     void assume(Settings now) {
         settings = now;
     }
@@ -60,11 +76,12 @@ public final class ServerSession {
     /** DISCARD ALL has run. A backend that reports has said what is set. */
     public void discarded() {
         settings = reports() ? settings : Settings.NONE;
-        prepared = Map.of();
-        channels = List.of();
+        forgetPrepared();
+        listening = false;
+        sequences = null;
     }
 
     public void forgetPrepared() {
-        prepared = Map.of();
+        prepared = new HashMap<>();
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.gateway.session;
 
 import io.spg99.gateway.wire.Statement;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A text that is prepared, as server connections know it: under a name of the Gateway's, shared by all clients that
@@ -12,17 +13,25 @@ public final class ServerStatement {
     /** No client would choose a name that begins so. */
     public static final String PREFIX = "spg99:";
 
+    private static final byte[] NO_BODY = new byte[0];
+
     private final byte[] name;
     /** What follows the name in a Parse message: the text, the types of parameters. */
-    private final byte[] body;
+    private byte[] body;
+
+    private final boolean carried;
 
     private final int effects;
     private final Statement verdict;
     int references;
+    /** Under which the cache shares it; null if it belongs to one client. */
+    StatementCache.@Nullable Key key;
 
-    ServerStatement(long id, byte[] body, int effects, Statement verdict) {
+    /** @param body null if it is not kept */
+    ServerStatement(long id, byte @Nullable [] body, int effects, Statement verdict) {
         name = (PREFIX + Long.toHexString(id)).getBytes(StandardCharsets.US_ASCII);
-        this.body = body;
+        this.body = body == null ? NO_BODY : body;
+        carried = body != null;
         this.effects = effects;
         this.verdict = verdict;
     }
@@ -36,6 +45,17 @@ public final class ServerStatement {
     /** Not to be changed. */
     public byte[] body() {
         return body;
+    }
+
+    /** Whether its text was kept. If not, it exists only on the connection on which its client has prepared it. */
+    public boolean carried() {
+        return carried;
+    }
+
+    /** No client has it any more. Server connections may still remember it, but never need its text. */
+    void dropBody() {
+        body = NO_BODY;
+        key = null;
     }
 
     public int effects() {

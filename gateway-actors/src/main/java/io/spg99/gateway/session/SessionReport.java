@@ -21,18 +21,24 @@ public final class SessionReport {
     /** The tenant's own limit may be a matter of microseconds. */
     private static final String WITHOUT_LIMIT = "SET LOCAL statement_timeout = 0;";
 
+    /** The question to a backend that tracks everything else. One row for each thing: its kind, a name, a value. */
+    private static final String TEMPORARY = WITHOUT_LIMIT + """
+            SELECT 't', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_depend \
+            WHERE refclassid = 2615 AND refobjid = pg_catalog.pg_my_temp_schema())""";
+
     /**
-     * What a backend does not report by itself. One row per thing held: its kind, a name, a value. Names and values are in
-     * hexadecimal UTF-8: nothing depends on the client's encoding.
+     * Names and values are in hexadecimal UTF-8, so nothing depends on the client's encoding. PostgreSQL has the text of
+     * the whole query for each PREPARE in it. Beyond 1 MiB of texts the rows say only that there is more.
      */
-    private static final String HELD = WITHOUT_LIMIT + """
-            SELECT 'l', pg_catalog.encode(pg_catalog.convert_to(c, 'UTF8'), 'hex'), '' \
+    private static final String HELD = TEMPORARY + """
+             UNION ALL SELECT 'l', pg_catalog.encode(pg_catalog.convert_to(c, 'UTF8'), 'hex'), '' \
             FROM pg_catalog.pg_listening_channels() c \
-            UNION ALL SELECT 'p', pg_catalog.encode(pg_catalog.convert_to(name, 'UTF8'), 'hex'), \
-            pg_catalog.encode(pg_catalog.convert_to(statement, 'UTF8'), 'hex') \
-            FROM pg_catalog.pg_prepared_statements WHERE from_sql \
-            UNION ALL SELECT 't', '', '' FROM pg_catalog.pg_depend \
-            WHERE refclassid = 2615 AND refobjid = pg_catalog.pg_my_temp_schema()""";
+            UNION ALL SELECT CASE WHEN fits THEN 'p' ELSE 'x' END, \
+            pg_catalog.encode(pg_catalog.convert_to(name, 'UTF8'), 'hex'), \
+            CASE WHEN fits THEN pg_catalog.encode(pg_catalog.convert_to(statement, 'UTF8'), 'hex') ELSE '' END \
+            FROM (SELECT name, statement, pg_catalog.sum(pg_catalog.octet_length(statement)) \
+            OVER (ROWS UNBOUNDED PRECEDING) <= 1048576 AS fits \
+            FROM pg_catalog.pg_prepared_statements WHERE from_sql) s""";
 
     /** A transaction's own settings are no session's. */
     private static final String ALL = HELD + """
@@ -42,18 +48,21 @@ public final class SessionReport {
             AND name NOT IN ('transaction_isolation', 'transaction_read_only', 'transaction_deferrable') \
             UNION ALL SELECT 's', '726f6c65', pg_catalog.encode(pg_catalog.convert_to(r, 'UTF8'), 'hex') \
             FROM pg_catalog.current_setting('role') r WHERE r <> 'none' \
-            UNION ALL SELECT 'c', '', '' FROM pg_catalog.pg_cursors WHERE is_holdable \
-            UNION ALL SELECT 'a', '', '' FROM pg_catalog.pg_locks \
-            WHERE locktype = 'advisory' AND pid = pg_catalog.pg_backend_pid()""";
+            UNION ALL SELECT 'c', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_cursors WHERE is_holdable) \
+            UNION ALL SELECT 'a', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_locks \
+            WHERE locktype = 'advisory' AND pid = pg_catalog.pg_backend_pid())""";
 
     private final Map<String, String> settings = new HashMap<>();
     private final List<String> channels = new ArrayList<>();
     private final Map<String, String> prepared = new HashMap<>();
     private final Set<PinReason> reasons = EnumSet.noneOf(PinReason.class);
 
-    /** The question to a backend that reports the rest. */
-    public static String held() {
-        return HELD;
+    /** The question for what this backend does not say by itself. */
+    public static String question(ServerSession server, Collection<String> customNames) {
+        if (server.tracks()) {
+            return TEMPORARY;
+        }
+        return server.reports() ? HELD : all(customNames);
     }
 
     /**
@@ -62,7 +71,7 @@ public final class SessionReport {
      * @param customNames parameters that no module has defined, which PostgreSQL does not list: asked for by name. One that
      *                    is empty is taken as not set, which it cannot become again
      */
-    public static String all(Collection<String> customNames) {
+    private static String all(Collection<String> customNames) {
         if (customNames.isEmpty()) {
             return ALL;
         }
@@ -89,17 +98,16 @@ public final class SessionReport {
         String value = text(columns.get(2));
         switch (columns.get(0)) {
             case "s" -> settings.put(name, value);
-            case "l" -> {
-                channels.add(name);
-                reasons.add(PinReason.LISTEN);
-            }
+            case "l" -> channels.add(name);
             case "c" -> reasons.add(PinReason.HOLD_CURSOR);
             case "p" -> {
-                prepared.put(name, value);
-                if (!canBePrepared(value)) {
+                if (canBePrepared(value)) {
+                    prepared.put(name, value);
+                } else {
                     reasons.add(PinReason.STATEMENT);
                 }
             }
+            case "x" -> reasons.add(PinReason.MEMORY);
             case "a" -> reasons.add(PinReason.ADVISORY_LOCK);
             case "t" -> reasons.add(PinReason.TEMPORARY_OBJECT);
             default -> reasons.add(PinReason.NOT_UNDERSTOOD);
@@ -131,7 +139,7 @@ public final class SessionReport {
         return List.copyOf(channels);
     }
 
-    /** Statements of SQL's PREPARE: text by name. */
+    /** The statements of SQL's PREPARE that can be prepared again: text by name. */
     public Map<String, String> prepared() {
         return Map.copyOf(prepared);
     }

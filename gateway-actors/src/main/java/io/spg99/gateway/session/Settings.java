@@ -1,8 +1,8 @@
 package io.spg99.gateway.session;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -52,11 +52,13 @@ public final class Settings {
 
     private final Map<String, String> values;
     private final int hash;
+    private final long bytes;
     private final String parsing;
 
     private Settings(Map<String, String> values) {
         this.values = values;
         hash = values.hashCode();
+        bytes = bytes(values);
         parsing = values.entrySet().stream()
                 .filter(entry -> PARSING.contains(entry.getKey()))
                 .map(entry -> entry.getKey() + '=' + entry.getValue())
@@ -67,6 +69,21 @@ public final class Settings {
         Map<String, String> sorted = new TreeMap<>();
         values.forEach((name, value) -> sorted.put(folded(name), value));
         return sorted.isEmpty() ? NONE : new Settings(sorted);
+    }
+
+    /** Roughly the heap that these settings take. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** Roughly the heap that a map takes, at two bytes for each character. */
+    public static long bytes(Map<String, String> values) {
+        long sum = 0;
+        for (Map.Entry<String, String> entry : values.entrySet()) {
+            sum += SessionMemory.ENTRY_BYTES
+                    + 2L * (entry.getKey().length() + entry.getValue().length());
+        }
+        return sum;
     }
 
     /** As PostgreSQL compares names of parameters: only letters of ASCII have no case. */
@@ -190,7 +207,7 @@ public final class Settings {
             } else if (c >= ' ' && c < 0x7f) {
                 out.append((char) c);
             } else {
-                out.append(String.format(Locale.ROOT, "\\U%08X", c));
+                out.append("\\U").append(HexFormat.of().withUpperCase().toHexDigits(c));
             }
         });
         return out.append('\'').toString();

@@ -1,6 +1,5 @@
 package io.spg99.gateway.session;
 
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -10,36 +9,36 @@ import java.util.TreeMap;
 /** What the sessions of one database have in common, kept once for all of them. */
 public final class SharedValues {
 
-    /** Of each kind; beyond it they are learned anew. */
-    private static final int MAX_REMEMBERED = 10_000;
-
     /** Names with two parts in statements that set something; more of them pin the sessions that use them. */
     private static final int MAX_CUSTOM_NAMES = 200;
 
-    private final Map<Settings, Settings> settings = new HashMap<>();
-    private final Map<Map<String, String>, Map<String, String>> reported = new HashMap<>();
+    private static final int MAX_CUSTOM_NAME_LENGTH = 256;
+
+    private final BoundedCache<Settings, Settings> settings = new BoundedCache<>();
+    private final BoundedCache<Map<String, String>, Map<String, String>> reported = new BoundedCache<>();
 
     /** What a client with these settings is shown at login; valid for one generation. */
-    private final Map<Settings, Map<String, String>> welcomes = new HashMap<>();
+    private final BoundedCache<Settings, Map<String, String>> welcomes = new BoundedCache<>();
 
     /** Parameters that may have been set, for backends that do not report: PostgreSQL does not list them. */
     private final Set<String> customNames = new LinkedHashSet<>();
 
-    private static <T> T only(Map<T, T> known, T value) {
-        if (known.size() > MAX_REMEMBERED) {
-            known.clear();
+    private static <T> T only(BoundedCache<T, T> known, T value, long bytes) {
+        T same = known.get(value);
+        if (same != null) {
+            return same;
         }
-        T same = known.putIfAbsent(value, value);
-        return same == null ? value : same;
+        known.put(value, value, bytes);
+        return value;
     }
 
     public Settings only(Settings values) {
-        return only(settings, values);
+        return only(settings, values, values.bytes());
     }
 
     /** Of parameters that PostgreSQL reports. */
     public Map<String, String> only(Map<String, String> values) {
-        return only(reported, values);
+        return only(reported, values, Settings.bytes(values));
     }
 
     public Map<String, String> with(Map<String, String> values, String name, String value) {
@@ -53,10 +52,7 @@ public final class SharedValues {
     }
 
     public void learnWelcome(Settings base, Map<String, String> shown) {
-        if (welcomes.size() > MAX_REMEMBERED) {
-            welcomes.clear();
-        }
-        welcomes.put(base, shown);
+        welcomes.put(base, shown, base.bytes() + Settings.bytes(shown));
     }
 
     /** Another generation, or other defaults. */
@@ -66,7 +62,8 @@ public final class SharedValues {
 
     /** @return whether it can be asked for from now on */
     public boolean addCustomName(String name) {
-        return customNames.contains(name) || (customNames.size() < MAX_CUSTOM_NAMES && customNames.add(name));
+        boolean room = customNames.size() < MAX_CUSTOM_NAMES && name.length() <= MAX_CUSTOM_NAME_LENGTH;
+        return customNames.contains(name) || (room && customNames.add(name));
     }
 
     public Set<String> customNames() {

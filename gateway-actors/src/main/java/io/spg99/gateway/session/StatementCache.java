@@ -2,65 +2,99 @@ package io.spg99.gateway.session;
 
 import io.spg99.gateway.wire.Statement;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 
 /**
- * The prepared texts of one pool. One that no client has is kept for the next that prepares it, as long as there is room;
- * one that a client has is kept in any case, so that it can be prepared on another server connection.
+ * The texts of one pool's named prepared statements. A text that a client has counts against the database's budget, once
+ * for all clients. A few that no client has are kept as well, so that the next client uses the same name on the server.
  */
 public final class StatementCache {
 
     /** @param parsing see {@link Settings#parsing} */
-    private record Key(ByteBuffer body, String parsing) {}
+    record Key(ByteBuffer body, String parsing) {}
 
-    private final long maxBytes;
-    private final Map<Key, ServerStatement> statements = new LinkedHashMap<>(16, 0.75f, true);
-    private long bytes;
+    /** Roughly the heap that a statement takes beyond its text. */
+    private static final int STATEMENT_BYTES = 256;
+
+    private static final int MAX_UNUSED_BYTES = 512 << 10;
+
+    private final MemoryBudget budget;
+    private final long maxSessionBytes;
+    private final Map<Key, ServerStatement> shared = new HashMap<>();
+    /** Shared statements that no client has, the longest unused first. */
+    private final SequencedSet<ServerStatement> unused = new LinkedHashSet<>();
+
+    private long unusedBytes;
     private long lastId;
 
-    /** @param maxBytes of texts */
-    public StatementCache(long maxBytes) {
-        this.maxBytes = maxBytes;
+    /** @param database the budget against which the texts count */
+    public StatementCache(MemoryBudget database) {
+        budget = database;
+        maxSessionBytes = database.largestShare() / 2;
     }
 
-    /** One that nobody shares. */
-    public ServerStatement own(byte[] body, int effects, Statement verdict) {
+    /** The most bytes of texts that one session may have, so that it leaves room for the others. */
+    public long maxSessionBytes() {
+        return maxSessionBytes;
+    }
+
+    /** An unnamed statement, whose text counts against its session's budget. */
+    public ServerStatement unnamed(byte[] body, int effects, Statement verdict) {
         return new ServerStatement(++lastId, body, effects, verdict);
     }
 
-    /** The shared one; to be given back by {@link #release}. Empty if there is no room for it. */
-    public Optional<ServerStatement> acquire(byte[] body, String parsing, int effects, Statement verdict) {
-        Key key = new Key(ByteBuffer.wrap(body), parsing);
-        ServerStatement known = statements.get(key);
+    /** A statement whose text is not kept. */
+    public ServerStatement uncarried(int effects, Statement verdict) {
+        return new ServerStatement(++lastId, null, effects, verdict);
+    }
+
+    /**
+     * A named statement, which is uncarried if there is no room. The caller must {@link #release} it.
+     *
+     * @param parsing empty if the settings are not known now, so that the statement cannot be shared
+     */
+    public ServerStatement acquire(byte[] body, Optional<String> parsing, int effects, Statement verdict) {
+        Key key = parsing.map(settings -> new Key(ByteBuffer.wrap(body), settings))
+                .orElse(null);
+        ServerStatement known = key == null ? null : shared.get(key);
+        if ((known == null || known.references == 0) && !budget.reserve(bytes(body))) {
+            return uncarried(effects, verdict);
+        }
         if (known == null) {
-            makeRoom(body.length);
-            if (bytes + body.length > maxBytes) {
-                return Optional.empty();
+            known = new ServerStatement(++lastId, body, effects, verdict);
+            known.key = key;
+            if (key != null) {
+                shared.put(key, known);
             }
-            known = own(body, effects, verdict);
-            statements.put(key, known);
-            bytes += body.length;
+        } else if (unused.remove(known)) {
+            unusedBytes -= bytes(body);
         }
         known.references++;
-        return Optional.of(known);
+        return known;
     }
 
     public void release(ServerStatement statement) {
-        statement.references--;
-    }
-
-    private void makeRoom(int wanted) {
-        if (bytes + wanted <= maxBytes) {
+        if (!statement.carried() || --statement.references > 0) {
             return;
         }
-        statements.values().removeIf(statement -> {
-            boolean goes = bytes + wanted > maxBytes && statement.references == 0;
-            if (goes) {
-                bytes -= statement.body().length;
+        budget.release(bytes(statement.body()));
+        unused.add(statement);
+        unusedBytes += bytes(statement.body());
+        while (unusedBytes > MAX_UNUSED_BYTES) {
+            ServerStatement eldest = unused.removeFirst();
+            unusedBytes -= bytes(eldest.body());
+            if (eldest.key != null) {
+                shared.remove(eldest.key);
             }
-            return goes;
-        });
+            eldest.dropBody();
+        }
+    }
+
+    private static long bytes(byte[] body) {
+        return (long) STATEMENT_BYTES + body.length;
     }
 }

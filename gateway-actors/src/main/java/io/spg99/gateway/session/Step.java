@@ -9,6 +9,11 @@ package io.spg99.gateway.session;
  */
 public record Step(Kind kind, String name, String sql) {
 
+    /** A backend that tracks its session accepts this in place of a PREPARE that fails, and prepares it at its use. */
+    public String deferredSql() {
+        return "/*spg99.deferred*/" + sql;
+    }
+
     /** What is lost if it cannot be done. */
     public enum Kind {
         /** Who the client is: without it nothing of its own may run. */

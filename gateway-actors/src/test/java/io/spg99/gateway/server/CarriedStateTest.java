@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.gateway.lease.LeaseEvent;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Sessions whose server connection others use in between, and what cannot be put up again: stock PostgreSQL lives on and fails the
@@ -107,6 +110,59 @@ class CarriedStateTest {
         assertEquals("1", query(client, "SELECT 1"));
         execute(client, "DEALLOCATE \"It is\"");
         assertState("26000", client, "EXECUTE \"It is\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"simple", "extended"})
+    void givenPrepareOfATableThatIsGone_thenEveryUseOfItIsAsInPostgres(String protocol) throws Exception {
+        Properties properties = gateway.properties();
+        properties.setProperty("preferQueryMode", protocol);
+        Connection client = gateway.connect(properties);
+        open.add(client);
+        execute(client, "CREATE TABLE stale (a int)");
+        execute(client, "PREPARE Item (int) AS SELECT a FROM stale WHERE a = $1");
+        execute(client, "PREPARE dropped AS TABLE stale; PREPARE next_item (int) AS SELECT $1 + 1");
+        execute(client, "PREPARE \"ITEM\" AS SELECT 'quoted'; DROP TABLE stale");
+        othersTakeTheServerConnection();
+
+        assertEquals("42", query(client, "EXECUTE next_item(41) /* execute item */"));
+        assertEquals("quoted", query(client, "EXECUTE \"ITEM\""));
+        assertEquals("execute item", query(client, "SELECT 'execute item' -- deallocate item"));
+        assertEquals("4", query(client, "SELECT count(*) FROM pg_prepared_statements WHERE from_sql"));
+        for (String use : List.of(
+                "EXECUTE ITEM(1)",
+                "execute/**/\"item\"(1)",
+                "EXPLAIN (ANALYZE) EXECUTE item(1)",
+                "CREATE TABLE never AS EXECUTE item(1)",
+                "EXPLAIN CREATE TABLE never AS EXECUTE item(1)",
+                "SELECT 1; EXECUTE item(1)",
+                "DO 'BEGIN EXECUTE ''EXECUTE item(1)''; END'")) {
+            assertState("42P01", client, use);
+        }
+        assertState("42P05", client, "PREPARE item AS SELECT");
+
+        execute(client, "BEGIN");
+        execute(client, "DEALLOCATE dropped");
+        execute(client, "CREATE TABLE stale AS SELECT 5 AS a");
+        assertEquals("5", query(client, "EXECUTE item(5)"));
+        execute(client, "ROLLBACK");
+        assertState("26000", client, "EXECUTE dropped");
+        assertState("42P01", client, "EXECUTE item(5)");
+    }
+
+    @Test
+    void givenListenAndUnlistenThatAreRolledBack_thenOnlyTheCommittedChannelsAreRestored() throws Exception {
+        Connection client = connect();
+        execute(client, "LISTEN cleared; UNLISTEN *; LISTEN kept; LISTEN \"Gone\"");
+        execute(client, "BEGIN; UNLISTEN kept; LISTEN aborted; ROLLBACK");
+        execute(client, """
+                BEGIN; UNLISTEN "Gone"; SAVEPOINT a; LISTEN undone; SAVEPOINT b; UNLISTEN *; RELEASE b; ROLLBACK TO a;
+                SAVEPOINT c; LISTEN released; RELEASE c; SAVEPOINT d; ROLLBACK TO d; COMMIT""");
+
+        gateway.replaceWriter(LeaseEvent.Reason.STOPPED);
+
+        assertEquals(
+                "kept,released", query(client, "SELECT string_agg(c, ',' ORDER BY c) FROM pg_listening_channels() c"));
     }
 
     @Test

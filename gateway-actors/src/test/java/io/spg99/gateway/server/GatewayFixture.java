@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.gateway.lease.DatabaseLeases;
+import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.awaitility.Awaitility;
 
 /**
  * A Gateway before one PostgreSQL, with a directory of one tenant. Its pauses are short and its timeouts are long: a
@@ -74,6 +76,29 @@ final class GatewayFixture {
     void joinCluster() {
         actors = ActorTestKit.create();
         server.joinCluster(actors.system(), directory(), leases, metrics);
+    }
+
+    /** Closes all server connections, as a sleep or a lost writer does, and lets the next generation begin. */
+    void replaceWriter(LeaseEvent.Reason reason) {
+        databases.revoke(reason);
+        awaitMetric("spg99_pool_total_conns", 0);
+        databases.awake();
+    }
+
+    double metric(String name) {
+        return metrics.scrape()
+                .lines()
+                .filter(line -> line.startsWith(name + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    void awaitMetric(String name, double value) {
+        Awaitility.await(name + " to be " + value)
+                .atMost(Duration.ofSeconds(60))
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> metric(name) == value);
     }
 
     static GatewaySettings settings(TestPostgres postgres, String overrides) {

@@ -476,7 +476,6 @@ class PoolingTest {
         query(one, "SELECT nextval('numbers')");
         SQLException error = assertThrows(SQLException.class, () -> query(two, "SELECT lastval()"));
         assertEquals("55000", error.getSQLState());
-        // From now on it keeps its connection.
         String number = query(two, "SELECT nextval('numbers')");
         assertEquals(number, query(two, "SELECT currval('numbers')"));
     }

@@ -2,12 +2,14 @@ package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,46 @@ class WithoutReportTest {
             assertEquals("", query(other, "SELECT current_setting('hidden.tenant', true)"));
             query(client, "SELECT enter('8')");
             assertEquals("", query(other, "SELECT current_setting('hidden.tenant', true)"));
+        }
+    }
+
+    @Test
+    void givenPrepareOfATableThatIsGone_thenOnlyStatementsThatNameItFail() throws Exception {
+        try (Connection client = gateway.connect();
+                Connection other = gateway.connect()) {
+            execute(client, "CREATE TABLE stale (a int)");
+            execute(client, "PREPARE item AS TABLE stale");
+            execute(client, "PREPARE next_item AS SELECT 42");
+            execute(client, "DROP TABLE stale");
+            query(other, "SELECT 1");
+
+            assertEquals("42", query(client, "EXECUTE next_item /* item */"));
+            SQLException error = assertThrows(SQLException.class, () -> query(client, "EXPLAIN EXECUTE ITEM"));
+            assertEquals("42P01", error.getSQLState());
+            execute(client, "DEALLOCATE item");
+            assertEquals("1", query(client, "SELECT count(*) FROM pg_prepared_statements WHERE from_sql"));
+        }
+    }
+
+    @Test
+    void givenMoreStateThanAnAnswerMayHave_thenTheSessionIsPinnedUntilItDiscardsIt() throws Exception {
+        Properties simple = gateway.properties();
+        simple.setProperty("preferQueryMode", "simple");
+        try (Connection client = gateway.connect(simple);
+                Connection other = gateway.connect()) {
+            String pins = "spg99_session_pinned_total{reason=\"memory\"}";
+            execute(
+                    client,
+                    "DO 'BEGIN EXECUTE (SELECT string_agg(format(''PREPARE p%s AS SELECT %1$s'', i), '';'')"
+                            + " FROM generate_series(1, 500) i); END'");
+            assertEquals("500", query(client, "EXECUTE p500"));
+            assertEquals(1, gateway.metric(pins));
+            execute(client, "DISCARD ALL");
+            assertEquals("0", query(other, "SELECT count(*) FROM pg_prepared_statements WHERE from_sql"));
+
+            execute(client, "SELECT length(set_config('my.large', repeat('x', 3000000), false))");
+            assertEquals("3000000", query(client, "SELECT length(current_setting('my.large'))"));
+            assertEquals(2, gateway.metric(pins));
         }
     }
 

@@ -253,7 +253,9 @@ public final class BackendStream {
             case Protocol.READY_FOR_QUERY -> {
                 status = buffer.getByte(index + HEADER_BYTES);
                 boolean own = responses.onMessage(type);
-                tracker.ready(status);
+                if (!own) {
+                    tracker.ready(status);
+                }
                 return own;
             }
             case Protocol.COPY_IN_RESPONSE -> responses.copyBegins();
@@ -357,7 +359,7 @@ public final class BackendStream {
             return false;
         }
         replacement = responses.onError();
-        return replacement != null;
+        return replacement != null || responses.answersOwnQuery();
     }
 
     /**

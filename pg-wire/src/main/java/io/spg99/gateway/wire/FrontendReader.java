@@ -22,10 +22,10 @@ public final class FrontendReader {
     }
 
     /** A message up to this size is waited for until it is whole; drivers' statements are smaller. */
-    static final int MAX_WHOLE = 65_536;
+    public static final int MAX_WHOLE = 65_536;
 
     /** The same for Parse, whose text has to be kept to prepare it again. */
-    static final int MAX_WHOLE_PARSE = 1 << 20;
+    public static final int MAX_WHOLE_PARSE = 1 << 20;
 
     /** Names of a portal and a statement come first in a message, and have to be in this much of it. */
     static final int HEAD_BYTES = 32_768;
@@ -36,6 +36,8 @@ public final class FrontendReader {
     private int remaining;
     /** The same, after the unit that is looked at. */
     private int left;
+    /** There is no memory to hold the next message until it is whole. */
+    private boolean inParts;
 
     /** Looks at what begins at {@code index}; the unit is told by {@link #type} and {@link #length}. Changes nothing. */
     public Unit next(ByteBuf in, int index) {
@@ -63,7 +65,7 @@ public final class FrontendReader {
             left = 0;
             return Unit.MESSAGE;
         }
-        boolean whole = total <= (type == Protocol.PARSE ? MAX_WHOLE_PARSE : MAX_WHOLE);
+        boolean whole = total <= (type == Protocol.PARSE && !inParts ? MAX_WHOLE_PARSE : MAX_WHOLE);
         if (type != Protocol.COPY_DATA && (whole || available < HEAD_BYTES)) {
             return Unit.NEED_MORE;
         }
@@ -80,6 +82,12 @@ public final class FrontendReader {
     /** The unit looked at last is dealt with. */
     public void advance() {
         remaining = left;
+        inParts = false;
+    }
+
+    /** Stops waiting for the rest of a Parse that has more than {@link #MAX_WHOLE} bytes, and gives it in parts. */
+    public void giveInParts() {
+        inParts = true;
     }
 
     /** The unit looked at last ends its message. */

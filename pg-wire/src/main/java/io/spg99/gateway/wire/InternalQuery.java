@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The answer of a backend to a simple query of the Gateway's own. */
+/**
+ * The answer of a backend to a simple query of the Gateway's own. The tenant decides how large rows, errors and notices
+ * are, so this class keeps a limited number of bytes and skips the rest.
+ */
 public final class InternalQuery {
 
     /**
@@ -22,19 +25,33 @@ public final class InternalQuery {
         public boolean failed() {
             return error.isPresent();
         }
+
+        /** Whether the rows were more than the Gateway keeps. */
+        public boolean tooLarge() {
+            return error.filter(TOO_LARGE::equals).isPresent();
+        }
     }
 
-    /** A prepared statement's text may be in a row. */
-    private static final int MAX_MESSAGE = 4 << 20;
+    /** The limit for one message, and for all rows together. */
+    static final int MAX_BYTES = 4 << 20;
 
-    private static final int MAX_ROWS = 20_000;
+    /** Roughly the heap that a row takes beyond its bytes. */
+    private static final int ROW_OVERHEAD_BYTES = 200;
 
-    private final FrameDecoder frames = new FrameDecoder(MAX_MESSAGE);
+    /** An error can quote a value of any size. Its code and the start of its message are in this much of it. */
+    private static final int MAX_ERROR_BYTES = 8_192;
+
+    private static final SqlError TOO_LARGE =
+            new SqlError("54000", "the answer has more than " + MAX_BYTES + " bytes of rows");
+
     private final List<List<String>> rows = new ArrayList<>();
     private Optional<SqlError> error = Optional.empty();
     private @Nullable ByteBuf incoming;
     private @Nullable ByteBuf notifications;
     private @Nullable Result result;
+    private long rowBytes;
+    /** What is still to come of a message that is not kept. */
+    private int skipBytes;
 
     /** Takes over the buffer. Nothing after the answer's ReadyForQuery is looked at. */
     public void feed(ByteBuf bytes, BiConsumer<String, String> parameters) {
@@ -42,19 +59,52 @@ public final class InternalQuery {
         incoming = in;
         in.writeBytes(bytes);
         bytes.release();
-        while (result == null) {
-            Decoded<FrameDecoder.Frame> decoded = frames.decode(in);
-            if (decoded instanceof Decoded.Message<FrameDecoder.Frame> message) {
-                onFrame(message.value(), parameters);
-                continue;
-            }
-            if (decoded instanceof Decoded.Malformed<FrameDecoder.Frame> malformed) {
-                fail(malformed.error());
-                result = new Result(rows, error);
-            }
+        while (result == null && readMessage(in, parameters)) {
             in.discardSomeReadBytes();
-            return;
         }
+        in.discardSomeReadBytes();
+    }
+
+    /** @return false if more bytes are needed */
+    private boolean readMessage(ByteBuf in, BiConsumer<String, String> parameters) {
+        int skipped = Math.min(skipBytes, in.readableBytes());
+        in.skipBytes(skipped);
+        skipBytes -= skipped;
+        if (in.readableBytes() < Protocol.HEADER_BYTES) {
+            return false;
+        }
+        byte type = in.getByte(in.readerIndex());
+        int length = in.getInt(in.readerIndex() + 1);
+        if (length < Integer.BYTES) {
+            fail(SqlError.protocolViolation("invalid message length"));
+            result = new Result(List.of(), error);
+            return false;
+        }
+        int body = length - Integer.BYTES;
+        int kept = keptBytes(type, body);
+        if (in.readableBytes() < Protocol.HEADER_BYTES + kept) {
+            return false;
+        }
+        ByteBuf start = in.skipBytes(Protocol.HEADER_BYTES).readSlice(kept);
+        skipBytes = body - kept;
+        if (skipBytes == 0) {
+            onMessage(type, start, parameters);
+        } else if (type == Protocol.ERROR_RESPONSE) {
+            fail(BackendLogin.error(Unpooled.buffer(kept + 1).writeBytes(start).writeByte(0)));
+        } else if (type == Protocol.DATA_ROW) {
+            fail(TOO_LARGE);
+            rows.clear();
+        }
+        return true;
+    }
+
+    private int keptBytes(byte type, int body) {
+        return switch (type) {
+            case Protocol.ERROR_RESPONSE -> Math.min(body, MAX_ERROR_BYTES);
+            case Protocol.DATA_ROW -> error.isEmpty() && rowBytes + body <= MAX_BYTES ? body : 0;
+            case Protocol.NOTICE_RESPONSE -> 0;
+            default -> body <= MAX_BYTES ? body : 0;
+        };
     }
 
     /** What came behind the answer; freed by the caller. */
@@ -67,9 +117,8 @@ public final class InternalQuery {
         return Optional.of(in);
     }
 
-    private void onFrame(FrameDecoder.Frame frame, BiConsumer<String, String> parameters) {
-        ByteBuf body = frame.body();
-        switch (frame.type()) {
+    private void onMessage(byte type, ByteBuf body, BiConsumer<String, String> parameters) {
+        switch (type) {
             case Protocol.DATA_ROW -> onRow(body);
             case Protocol.ERROR_RESPONSE -> fail(BackendLogin.error(body));
             case Protocol.PARAMETER_STATUS -> {
@@ -82,7 +131,7 @@ public final class InternalQuery {
             case Protocol.NOTIFICATION_RESPONSE -> {
                 ByteBuf out = notifications == null ? Unpooled.buffer() : notifications;
                 notifications = out;
-                int start = ServerMessages.begin(out, frame.type());
+                int start = ServerMessages.begin(out, type);
                 out.writeBytes(body);
                 ServerMessages.end(out, start);
             }
@@ -97,10 +146,7 @@ public final class InternalQuery {
     }
 
     private void onRow(ByteBuf body) {
-        if (rows.size() >= MAX_ROWS) {
-            fail(new SqlError("54000", "more than " + MAX_ROWS + " rows"));
-            return;
-        }
+        rowBytes += body.readableBytes() + ROW_OVERHEAD_BYTES;
         List<String> columns = new ArrayList<>();
         int count = body.readUnsignedShort();
         for (int i = 0; i < count; i++) {

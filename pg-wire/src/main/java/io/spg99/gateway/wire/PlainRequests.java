@@ -34,8 +34,8 @@ public final class PlainRequests {
             if (type == Protocol.PARSE || type == Protocol.BIND) {
                 int first = stringEnd(in, text, end);
                 name = type == Protocol.PARSE
-                        ? string(in, text, first)
-                        : string(in, first + 1, stringEnd(in, first + 1, end));
+                        ? name(in, text, first)
+                        : name(in, first + 1, stringEnd(in, first + 1, end));
                 text = first + 1;
             }
         }
@@ -85,6 +85,11 @@ public final class PlainRequests {
     public static int stringEnd(ByteBuf in, int from, int end) {
         int bytes = from < end ? in.indexOf(from, end, (byte) 0) : -1;
         return bytes < 0 ? end : bytes;
+    }
+
+    /** The name of a prepared statement. PostgreSQL ignores all but its first 63 bytes. */
+    public static String name(ByteBuf in, int from, int to) {
+        return string(in, from, Math.min(to, from + Protocol.MAX_NAME_BYTES));
     }
 
     /** Names are compared byte by byte, whatever their encoding. */

@@ -23,6 +23,9 @@ public final class Protocol {
     /** Type byte and length word. */
     public static final int HEADER_BYTES = 5;
 
+    /** The longest identifier: NAMEDATALEN - 1. */
+    public static final int MAX_NAME_BYTES = 63;
+
     /** PostgreSQL's own limit of a message (MaxAllocSize - 1). Bodies are never buffered here. */
     static final int MAX_LARGE_MESSAGE = 0x3ffffffe;
 

@@ -70,6 +70,12 @@ public final class ResponseQueue {
         }
     }
 
+    /**
+     * A backend sends its answers at the latest when it has 8 kB of them, and each has at least 5 bytes. So it sends
+     * some of so many without waiting for another request.
+     */
+    private static final int MAX_OUTSTANDING = 8_192;
+
     private static final Map<Kind, Expected> PLAIN = new EnumMap<>(Kind.class);
 
     static {
@@ -116,6 +122,17 @@ public final class ResponseQueue {
     /** Something was sent that is not answered in full. */
     public boolean inFlight() {
         return unsynced || !queue.isEmpty();
+    }
+
+    /** Whether further requests should wait until some answers have arrived. */
+    public boolean full() {
+        return queue.size() >= MAX_OUTSTANDING && !copying;
+    }
+
+    /** Whether the backend now answers a simple query that the Gateway has put before a client's request. */
+    boolean answersOwnQuery() {
+        Expected head = queue.peek();
+        return head != null && head.own && head.kind == Kind.QUERY;
     }
 
     /** An error was there, and no Sync since: the backend passes over whatever else is sent. */
@@ -175,7 +192,8 @@ public final class ResponseQueue {
             case Protocol.ROW_DESCRIPTION, Protocol.NO_DATA ->
                 (head.kind == Kind.DESCRIBE_STATEMENT || head.kind == Kind.DESCRIBE_PORTAL) && take(head);
             case Protocol.COMMAND_COMPLETE, Protocol.EMPTY_QUERY, Protocol.PORTAL_SUSPENDED ->
-                head.kind == Kind.EXECUTE && take(head);
+                head.kind == Kind.EXECUTE ? take(head) : answersOwnQuery();
+            case Protocol.NOTICE_RESPONSE -> answersOwnQuery();
             case Protocol.READY_FOR_QUERY -> {
                 // Whatever should have been answered before was not; the backend's word counts.
                 while (head != null

@@ -4,6 +4,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.util.ByteProcessor;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads SQL text byte by byte, as PostgreSQL's lexer divides it (literals, quoted identifiers, dollar quotes, comments),
@@ -32,13 +34,15 @@ public final class SqlScanner {
         ESCAPE_LITERAL_BACKSLASH,
         ESCAPE_LITERAL_QUOTE,
         QUOTED_NAME,
+        /** A quote in a quoted name: its end, or the first of two. */
+        QUOTED_NAME_QUOTE,
         DOLLAR_TAG,
         DOLLAR_BODY,
         /** A dollar sign in a dollar quote: perhaps its end. */
         DOLLAR_END
     }
 
-    private static final int MAX_WORD = 32;
+    private static final int MAX_WORD = Protocol.MAX_NAME_BYTES;
     private static final int MAX_TAG = 64;
 
     /** What a word means in first place of a statement, or anywhere. */
@@ -50,6 +54,8 @@ public final class SqlScanner {
         SET,
         RESET,
         PREPARE,
+        EXECUTE,
+        EXPLAIN,
         TRANSACTION,
         /** LOCAL, CONSTRAINTS: a SET of it ends with the transaction. */
         LOCAL,
@@ -79,6 +85,8 @@ public final class SqlScanner {
             Map.entry("set", Word.SET),
             Map.entry("reset", Word.RESET),
             Map.entry("prepare", Word.PREPARE),
+            Map.entry("execute", Word.EXECUTE),
+            Map.entry("explain", Word.EXPLAIN),
             Map.entry("deallocate", Word.FIRST_PREPARE),
             Map.entry("transaction", Word.TRANSACTION),
             Map.entry("local", Word.LOCAL),
@@ -167,7 +175,24 @@ public final class SqlScanner {
 
     private final ByteProcessor processor = this::accept;
 
+    private final @Nullable Consumer<Reference> references;
+
+    /**
+     * A use of a statement of SQL's PREPARE.
+     *
+     * @param name        as PostgreSQL reads it: in lower case unless it is quoted
+     * @param deallocates true for DEALLOCATE, false for EXECUTE
+     */
+    public record Reference(String name, boolean deallocates) {}
+
     public SqlScanner() {
+        references = null;
+        reset();
+    }
+
+    /** @param references is told of each prepared statement that the text executes or deallocates */
+    public SqlScanner(Consumer<Reference> references) {
+        this.references = references;
         reset();
     }
 
@@ -267,12 +292,12 @@ public final class SqlScanner {
             case ESCAPE_LITERAL_QUOTE -> afterQuote(b, State.ESCAPE_LITERAL);
             case QUOTED_NAME -> {
                 if (b == '"') {
-                    state = State.TEXT;
-                    endWord();
+                    state = State.QUOTED_NAME_QUOTE;
                 } else {
                     addToWord(b);
                 }
             }
+            case QUOTED_NAME_QUOTE -> afterNameQuote(b);
             case DOLLAR -> onDollar(b);
             case DOLLAR_TAG -> onDollarTag(b);
             case DOLLAR_BODY -> {
@@ -292,6 +317,17 @@ public final class SqlScanner {
         } else {
             backslash = false;
             state = State.TEXT;
+            onText(b);
+        }
+    }
+
+    private void afterNameQuote(byte b) {
+        if (b == '"') {
+            addToWord(b);
+            state = State.QUOTED_NAME;
+        } else {
+            state = State.TEXT;
+            endWord();
             onText(b);
         }
     }
@@ -444,7 +480,21 @@ public final class SqlScanner {
         }
     }
 
+    private void reportReference(Consumer<Reference> listener, Word meaning) {
+        boolean deallocates = statementWord == Word.FIRST_PREPARE && (words > 2 || meaning != Word.PREPARE);
+        boolean mayExecute = statementWord == Word.EXECUTE
+                ? words == 2
+                : statementWord == Word.EXPLAIN || statementWord == Word.BEFORE_TEMP;
+        if (deallocates || (mayExecute && previous == Word.EXECUTE)) {
+            String name = new String(word, 0, Math.min(wordLength, MAX_WORD), StandardCharsets.UTF_8);
+            listener.accept(new Reference(name, deallocates));
+        }
+    }
+
     private void onFurther(Word meaning) {
+        if (references != null) {
+            reportReference(references, meaning);
+        }
         if (words == 2 && statementWord == Word.SET && meaning != Word.LOCAL && meaning != Word.TRANSACTION) {
             effects |= Effects.SETTINGS;
         }
@@ -517,11 +567,11 @@ public final class SqlScanner {
 
     /** After the last byte; once. */
     public void end() {
-        if (state == State.WORD) {
+        if (state == State.WORD || state == State.QUOTED_NAME_QUOTE) {
+            state = State.TEXT;
             endWord();
         }
         boolean open = state != State.TEXT
-                && state != State.WORD
                 && state != State.NUMBER
                 && state != State.LINE_COMMENT
                 && state != State.LITERAL_QUOTE

@@ -59,6 +59,22 @@ class StreamsTest {
         return Bytes.text(passed);
     }
 
+    @Test
+    void givenAQueryOfTheGatewayBeforeTheClients_thenNothingOfItsAnswerIsPassedOn_andItIsNoCommit() {
+        responses.add(new ResponseQueue.Expected(ResponseQueue.Kind.QUERY, true));
+        says(Bytes.message('Q', "BEGIN|"));
+
+        String ofOwnQuery = answers(
+                Bytes.message('N', "VLOG|Mstatement||"),
+                Bytes.message('I', ""),
+                Bytes.message('E', "VERROR|C57014||"),
+                Bytes.message('Z', "I"));
+
+        assertEquals("", ofOwnQuery);
+        assertFalse(tracker.mayCommit());
+        assertEquals(Bytes.text(Bytes.message('C', "BEGIN|")), answers(Bytes.message('C', "BEGIN|")));
+    }
+
     private static ByteBuf query(String sql) {
         return Bytes.message('Q', sql + "|");
     }

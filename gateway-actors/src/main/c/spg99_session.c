@@ -14,8 +14,9 @@
  *   d12,1:lock_timeout0 a default that ALTER ROLE or ALTER DATABASE ... SET has replaced, as it was before
  *
  * without line ends in between. The numbers count occasions to ask for what is not said here (ask), changed defaults, reads of currval or
- * lastval, things that nobody can be asked for, and libraries loaded on demand. The flags: session Locks, held Cursors, local Buffers,
- * changes are Tracked (see below), the settings eXceed their limit and are left out.
+ * lastval, things that nobody can be asked for, and libraries loaded on demand.
+ * The flags: session Locks, held Cursors, local Buffers, changes are Tracked (see below), and the settings eXceed their
+ * limit and are left out.
  *
  * The startup parameter spg99.session_kind says who uses the connection:
  *

@@ -750,7 +750,7 @@ extern int SPI_connect(void);
 extern int SPI_execute(const char *command, bool read_only, long limit);
 extern int SPI_finish(void);
 
-/*** pgstat.h ***/
+/*** pgstat.h, utils/pgstat_internal.h ***/
 
 typedef struct
 {

@@ -80,21 +80,22 @@ final class PoolConnections implements Iterable<ServerConnection> {
         idle.addLast(server);
     }
 
-    /** Takes a free connection that has the session's settings, or else the last used one that the session can use. */
+    /** Takes the free connection that suits the session best, and among equals the one used last. */
     @Nullable
     ServerConnection takeIdle(SessionStatus session) {
-        ServerConnection last = idle.peekLast();
-        if (last == null || session.matches(last)) {
-            return idle.pollLast();
-        }
         ServerConnection best = null;
+        SessionStatus.Fit bestFit = SessionStatus.Fit.UNUSABLE;
         for (Iterator<ServerConnection> candidates = idle.descendingIterator(); candidates.hasNext(); ) {
             ServerConnection candidate = candidates.next();
-            if (session.matches(candidate)) {
+            SessionStatus.Fit fit = session.fit(candidate);
+            if (fit == SessionStatus.Fit.EXACT) {
                 candidates.remove();
                 return candidate;
             }
-            best = best == null && session.canUse(candidate) ? candidate : best;
+            if (fit.compareTo(bestFit) > 0) {
+                best = candidate;
+                bestFit = fit;
+            }
         }
         if (best != null) {
             idle.remove(best);

@@ -37,9 +37,12 @@ final class PreparedStatements {
     /** What follows the name in a Parse of an empty text: the terminating zero, and a count of no types. */
     private static final byte[] EMPTY_TEXT = new byte[3];
 
-    /** SQL that drops one prepared statement. Drivers that do not send Close use it. */
+    /**
+     * SQL that drops one prepared statement. Drivers that do not send Close use it. The quantifiers are possessive, so
+     * that no text can make the match take quadratic time on a thread that databases share.
+     */
     private static final Pattern DEALLOCATE = Pattern.compile(
-            "\\s*DEALLOCATE\\s+(?:PREPARE\\s+)?(?:\"((?:[^\"]|\"\")++)\"|([a-z_][a-z0-9_$]*))\\s*;?\\s*",
+            "\\s*+DEALLOCATE\\s++(?:PREPARE\\s++)?(?:\"((?:[^\"]|\"\")++)\"|([a-z_][a-z0-9_$]*+))\\s*+;?\\s*+",
             Pattern.CASE_INSENSITIVE);
 
     private final RequestCursor message;

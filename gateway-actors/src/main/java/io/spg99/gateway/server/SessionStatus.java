@@ -72,14 +72,24 @@ final class SessionStatus {
 
     // ---- server connections
 
-    /** Whether the session would notice nothing that other sessions have left in this connection. */
-    boolean canUse(ServerConnection server) {
-        return carried.suits(server.state());
+    /** How well a free server connection suits a session, from worst to best. */
+    enum Fit {
+        /** The session would notice what other sessions have left there. */
+        UNUSABLE,
+        /** Settings or statements must be restored, which takes round trips. */
+        NEEDS_RESTORE,
+        NEEDS_SEQUENCE_VALUES,
+        EXACT
     }
 
-    /** Whether the session can use this connection without changing a setting or a statement. */
-    boolean matches(ServerConnection server) {
-        return canUse(server) && carried.matches(server.state());
+    Fit fit(ServerConnection server) {
+        if (!carried.suits(server.state())) {
+            return Fit.UNUSABLE;
+        }
+        if (!carried.matches(server.state())) {
+            return Fit.NEEDS_RESTORE;
+        }
+        return carried.sequencesMissingOn(server.state()) ? Fit.NEEDS_SEQUENCE_VALUES : Fit.EXACT;
     }
 
     /** Whether the session keeps its server connection between transactions. */

@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 /** What a client's statements may leave behind in a server connection, judged by their text. */
 final class TransactionEffects {
 
-    /** Matches what may be the name of a parameter that no module has defined. */
+    /** Matches what may be the name of a parameter that no module has defined, in linear time. */
     private static final Pattern CUSTOM_NAME =
-            Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(?:\\.[A-Za-z_][A-Za-z0-9_$]*)+");
+            Pattern.compile("(?<![A-Za-z0-9_$])[A-Za-z_][A-Za-z0-9_$]*+(?:\\.[A-Za-z_][A-Za-z0-9_$]*+)++");
 
     /** Only so much of a message is searched for such names. */
     private static final int MAX_SEARCHED_BYTES = 65_536;

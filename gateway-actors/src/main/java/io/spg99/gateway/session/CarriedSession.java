@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -245,7 +246,7 @@ public final class CarriedSession {
 
     /** Whether the backend has the sequence values of another session, or older ones. */
     public boolean sequencesMissingOn(ServerSession server) {
-        return server.sequences() != sequences.version();
+        return !Objects.equals(server.sequences(), sequences.version());
     }
 
     /** Returns the query that gives the backend this session's sequence values. The caller must send it. */

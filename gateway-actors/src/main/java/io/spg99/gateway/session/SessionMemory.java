@@ -1,8 +1,11 @@
 package io.spg99.gateway.session;
 
+import java.util.EnumMap;
+import java.util.Map;
+
 /**
- * The memory that the Gateway keeps for one session, by use. The first bytes of each use are not counted, so an ordinary
- * session does not touch the shared budgets, and works even when they are exhausted.
+ * The memory that the Gateway keeps for one session, by use. The first bytes of each use are not counted, so an
+ * ordinary session does not touch the shared budgets, and works even when they are exhausted.
  */
 public final class SessionMemory {
 
@@ -46,10 +49,8 @@ public final class SessionMemory {
     /** Not counted, for each use. */
     static final int FREE_BYTES = 4_096;
 
-    private static final Use[] USES = Use.values();
-
     private final Budgets budgets;
-    private final long[] reserved = new long[USES.length];
+    private final Map<Use, Long> reserved = new EnumMap<>(Use.class);
 
     public SessionMemory(Budgets database) {
         budgets = new Budgets(database.optional().share(), database.essential().share());
@@ -61,7 +62,8 @@ public final class SessionMemory {
      * @return false, having changed nothing, if there is no room for them
      */
     public boolean resize(Use use, long bytes) {
-        long more = Math.max(0, bytes - FREE_BYTES) - reserved[use.ordinal()];
+        long counted = Math.max(0, bytes - FREE_BYTES);
+        long more = counted - reserved.getOrDefault(use, 0L);
         MemoryBudget budget = use.essential() ? budgets.essential() : budgets.optional();
         if (more > 0 && !budget.reserve(more)) {
             return false;
@@ -69,13 +71,13 @@ public final class SessionMemory {
         if (more < 0) {
             budget.release(-more);
         }
-        reserved[use.ordinal()] += more;
+        reserved.put(use, counted);
         return true;
     }
 
     /** The session has ended. */
     public void release() {
-        for (Use use : USES) {
+        for (Use use : Use.values()) {
             resize(use, 0);
         }
     }

@@ -27,8 +27,8 @@ public final class SessionReport {
             WHERE refclassid = 2615 AND refobjid = pg_catalog.pg_my_temp_schema())""";
 
     /**
-     * Names and values are in hexadecimal UTF-8, so nothing depends on the client's encoding. PostgreSQL has the text of
-     * the whole query for each PREPARE in it. Beyond 1 MiB of texts the rows say only that there is more.
+     * Names and values are in hexadecimal UTF-8, so nothing depends on the client's encoding. PostgreSQL has the text
+     * of the whole query for each PREPARE in it. Beyond 1 MiB of texts the rows say only that there is more.
      */
     private static final String HELD = TEMPORARY + """
              UNION ALL SELECT 'l', pg_catalog.encode(pg_catalog.convert_to(c, 'UTF8'), 'hex'), '' \

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.SequencedSet;
 
 /**
- * The texts of one pool's named prepared statements. A text that a client has counts against the database's budget, once
- * for all clients. A few that no client has are kept as well, so that the next client uses the same name on the server.
+ * The texts of one pool's named prepared statements. A text that a client has counts against the database's budget,
+ * once for all clients. A few that no client has are kept, so that the next client uses the same name on the server.
  */
 public final class StatementCache {
 

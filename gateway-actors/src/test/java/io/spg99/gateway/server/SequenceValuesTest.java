@@ -160,13 +160,17 @@ class SequenceValuesTest {
         Connection client = connect();
         execute(client, "CREATE TABLE first_time (id serial)");
         String backend = query(client, "INSERT INTO first_time DEFAULT VALUES RETURNING pg_backend_pid()");
-        Connection other = connect();
-        other.setAutoCommit(false);
-        execute(other, "INSERT INTO first_time DEFAULT VALUES");
+        // Two others take both server connections, and the one that has not got the client's gives it back.
+        List<Connection> others = List.of(connect(), connect());
+        for (Connection other : others) {
+            execute(other, "BEGIN; INSERT INTO first_time DEFAULT VALUES");
+        }
+        boolean firstHasIt = backend.equals(query(others.getFirst(), "SELECT pg_backend_pid()"));
+        execute(firstHasIt ? others.getLast() : others.getFirst(), "COMMIT");
 
         assertNotEquals(backend, query(client, "SELECT pg_backend_pid()"));
         assertEquals("1", query(client, "SELECT lastval()"));
-        assertEquals("2", query(other, "SELECT lastval()"));
+        assertEquals("2", query(others.getFirst(), "SELECT lastval()"));
     }
 
     @Test
@@ -209,7 +213,8 @@ class SequenceValuesTest {
         Connection client = connect();
         execute(client, """
                 CREATE SCHEMA many; CREATE SEQUENCE many.oldest;
-                DO 'BEGIN FOR i IN 1..1000 LOOP EXECUTE format(''CREATE SEQUENCE many.s%s START %s'', i, i); END LOOP; END'
+                DO 'BEGIN FOR i IN 1..1000 LOOP
+                  EXECUTE format(''CREATE SEQUENCE many.s%s START %s'', i, i); END LOOP; END'
                 """);
         execute(client, "SELECT nextval('many.oldest')");
         execute(client, "SELECT nextval('many.s' || i) FROM generate_series(1, 1000) i");

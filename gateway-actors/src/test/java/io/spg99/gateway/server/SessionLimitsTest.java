@@ -193,6 +193,12 @@ class SessionLimitsTest {
     }
 
     @Test
+    void givenADeallocateWithVeryMuchWhiteSpace_thenItIsAnswered() throws Exception {
+        String sql = "DEALLOCATE a" + " ".repeat(900_000) + "-- end";
+        assertEquals(List.of("1"), exchange(connectRaw(), List.of(Frontend.parse("", sql))));
+    }
+
+    @Test
     void givenAClientThatLeavesBeforeItsCloseIsAnswered_thenItsStatementIsReleased() throws Exception {
         RawClient client = connectRaw();
         exchange(client, List.of(Frontend.parse("s", "SELECT 1")));

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class ManagedConfiguration {
 
     /** Of what {@link #apply(GenerationSpec, Path)} makes hold. */
-    static final int VERSION = 3;
+    static final int VERSION = 4;
 
     /** What the owner has and may give to others, and what he may only give. None of it reads the server's files or runs programs there. */
     private static final String MONITOR = "pg_monitor";
@@ -32,6 +32,9 @@ final class ManagedConfiguration {
     /** A superuser's setting that is the owner's: which of his statements are slow enough to be logged. He reads that log through the platform. */
     private static final String SLOW_STATEMENTS = "log_min_duration_statement";
 
+    /** Turns off triggers and foreign keys for a load. It reaches only tables that the owner could alter anyway. */
+    private static final String REPLICATION_ROLE = "session_replication_role";
+
     /** NULL where the role or the database does not exist. */
     private static final String READ = """
             SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolreplication OR rolbypassrls)
@@ -39,8 +42,9 @@ final class ManagedConfiguration {
                            AND (SELECT count(DISTINCT roleid) FROM pg_auth_members
                                 WHERE member = r.oid AND admin_option AND roleid IN (%s)) = %d
                            AND has_parameter_privilege(r.oid, '%s', 'SET')
+                           AND has_parameter_privilege(r.oid, '%s', 'SET WITH GRANT OPTION')
                       FROM pg_authid r WHERE rolname = ?) AS role_holds,
-                   (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit = -1
+                   (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
                            AND has_database_privilege(datdba, oid, 'CONNECT')
                       FROM pg_database WHERE datname = ?) AS database_holds,
                    EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed
@@ -49,7 +53,8 @@ final class ManagedConfiguration {
                             .map(role -> "'" + role + "'::regrole")
                             .collect(Collectors.joining(", ")),
                     1 + TO_GIVE.size(),
-                    SLOW_STATEMENTS);
+                    SLOW_STATEMENTS,
+                    REPLICATION_ROLE);
 
     private static final String ROLE_OPTIONS =
             " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOREPLICATION NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
@@ -62,35 +67,6 @@ final class ManagedConfiguration {
 
     /** For all of it: a stop waits for this. */
     private static final int SETTLE_LIMIT_MILLIS = 2000;
-
-    private static final int SEQUENCES_AT_ONCE = 100;
-
-    private static final String LOCK_NOT_AVAILABLE = "55P03";
-
-    /**
-     * Two statements for each sequence. The first changes nothing, but locks it: a value that another session took between the
-     * reading of the last one and its writing would be given out again. Names are qualified, as the search path has none of the
-     * tenant's schemas.
-     */
-    private static final String SEQUENCES = """
-            SELECT format('ALTER SEQUENCE %s OWNER TO %I', oid::regclass, pg_get_userbyid(relowner)),
-                format('SELECT setval(%L::regclass, last_value, is_called) FROM %s WHERE log_cnt > 0', oid::regclass,
-                    oid::regclass)
-            FROM pg_class WHERE relkind = 'S' AND relpersistence = 'p' ORDER BY oid""";
-
-    /**
-     * Who is still at work is ended by the shutdown anyway. Until then its transaction may keep sequences locked, and the values of
-     * all of them would be lost. This program's own sessions have one name.
-     */
-    private static final String END_CLIENTS = """
-            SELECT pg_terminate_backend(pid, %d) FROM pg_stat_activity
-            WHERE backend_type = 'client backend' AND application_name <> current_setting('application_name')""";
-
-    /** For each that has not ended when all have been told to: until then it may still drop a sequence. */
-    private static final int CLIENT_END_MILLIS = 500;
-
-    /** Until their transactions are rolled back. */
-    private static final String WAIT_FOR_THEM = "SET lock_timeout = 1000";
 
     private static final String RUNNING =
             "SELECT virtualxid FROM pg_locks WHERE locktype = 'virtualxid' AND granted AND pid <> pg_backend_pid()";
@@ -125,25 +101,6 @@ final class ManagedConfiguration {
         return true;
     }
 
-    /**
-     * Writes the last value of every sequence to the WAL. PostgreSQL writes one that is up to 32 values ahead, and goes on from
-     * that wherever it has replayed WAL instead of reading what a clean shutdown left on disk. Ends all other sessions. Blocks.
-     */
-    static void settleSequences(GenerationSpec spec, Path socket) throws SQLException {
-        try (Connection connection = connectToSettle(spec, socket)) {
-            endClients(connection);
-            settleSequences(connection, sequences(connection));
-        }
-    }
-
-    private static void endClients(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(END_CLIENTS.formatted(0));
-            statement.execute(END_CLIENTS.formatted(CLIENT_END_MILLIS));
-            statement.execute(WAIT_FOR_THEM);
-        }
-    }
-
     /** Every transaction holds a lock on its own virtual id, from before its first write to its end. Blocks. */
     static Set<String> runningTransactions(Path socket) throws IOException {
         Set<String> running = new HashSet<>();
@@ -168,42 +125,6 @@ final class ManagedConfiguration {
         return connection;
     }
 
-    /** Statements that lock a sequence, and those that write its last value. */
-    record Sequences(List<String> locks, List<String> writes) {}
-
-    static Sequences sequences(Connection connection) throws SQLException {
-        List<String> locks = new ArrayList<>();
-        List<String> writes = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(SEQUENCES)) {
-            while (rows.next()) {
-                locks.add(rows.getString(1));
-                writes.add(rows.getString(2));
-            }
-        }
-        return new Sequences(locks, writes);
-    }
-
-    static void settleSequences(Connection connection, Sequences sequences) throws SQLException {
-        List<String> locks = sequences.locks();
-        try (Statement statement = connection.createStatement()) {
-            for (int from = 0; from < locks.size(); from += SEQUENCES_AT_ONCE) {
-                int to = Math.min(locks.size(), from + SEQUENCES_AT_ONCE);
-                String writes = String.join(" UNION ALL ", sequences.writes().subList(from, to));
-                try {
-                    // Several statements at once are one transaction.
-                    statement.execute(String.join(";", locks.subList(from, to)) + ";" + writes);
-                } catch (SQLException e) {
-                    if (!LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
-                        throw e;
-                    }
-                    // A prepared transaction has it, and takes no more values. All others have ended.
-                    statement.execute(writes);
-                }
-            }
-        }
-    }
-
     private static List<String> changes(Connection connection, GenerationSpec spec) throws SQLException {
         String role = quote(spec.roleName());
         String database = quote(spec.databaseName());
@@ -218,7 +139,8 @@ final class ManagedConfiguration {
                 List<String> grants = List.of(
                         "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
                         "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
-                        "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role);
+                        "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role,
+                        "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
                 switch (found(row, 1)) {
                     case MISSING -> {
                         changes.add("CREATE ROLE " + role + ROLE_OPTIONS);

@@ -26,6 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -91,8 +93,12 @@ class GenerationMessagesTest {
                 GenerationCommand.Attend.INSTANCE,
                 GenerationCommand.Measure.INSTANCE,
                 GenerationCommand.LoginsKnown.INSTANCE,
+                new GenerationCommand.LoginsSaved(7, true),
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
                 GenerationCommand.HandOver.INSTANCE,
+                GenerationCommand.Maintain.INSTANCE,
+                GenerationCommand.MaintainAtStop.INSTANCE,
+                GenerationCommand.EndMaintenance.INSTANCE,
                 GenerationCommand.Stop.INSTANCE,
                 GenerationCommand.Kill.INSTANCE);
     }
@@ -108,6 +114,8 @@ class GenerationMessagesTest {
                         4, END, Lsn.ZERO, Optional.of(new WriterAddress("10.0.0.1", 40_001, "/run/spg99"))),
                 new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.HandedOver(4),
+                new GenerationEvent.Busy(4),
+                new GenerationEvent.Maintained(4),
                 new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
@@ -115,8 +123,9 @@ class GenerationMessagesTest {
                         4,
                         List.of(
                                 new GenerationEvent.Login("reader", "SCRAM-SHA-256$4096:", Optional.empty()),
-                                new GenerationEvent.Login(
-                                        "other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L)))),
+                                new GenerationEvent.Login("other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L))),
+                        LoginScope.range("a", Optional.of("z")),
+                        7),
                 new GenerationEvent.Logged(
                         4, List.of(new LogLine(Instant.ofEpochMilli(1), "ERROR", "42P01", 12, "no such \"table\""))),
                 new GenerationEvent.Executed(4, List.of(new StatementFigures(-5, "SELECT $1", 3, 1.5, 1, 3, 0, 9))),
@@ -137,6 +146,28 @@ class GenerationMessagesTest {
         assertEquals(
                 new GenerationEvent.HandOverPrepared(4, Optional.empty()),
                 copy(new GenerationEvent.HandOverPrepared(4, Optional.empty())));
+    }
+
+    /** What the previous release has of {@link GenerationEvent.Logins}. */
+    record PreviousLogins(int generation, List<GenerationEvent.Login> logins) implements ComputeMessage {}
+
+    @Test
+    void givenLoginsBetweenTwoReleases_thenEachReadsThoseOfTheOtherAsAWholeList() throws Exception {
+        List<GenerationEvent.Login> logins = List.of(new GenerationEvent.Login("reader", "v", Optional.empty()));
+        GenerationEvent.Logins fromPrevious = readAs(new PreviousLogins(4, logins), GenerationEvent.Logins.class);
+        assertEquals(new GenerationEvent.Logins(4, logins), fromPrevious);
+        assertEquals(GenerationCommand.LoginsKnown.INSTANCE, fromPrevious.answer(true));
+        assertEquals(
+                new PreviousLogins(4, logins),
+                readAs(new GenerationEvent.Logins(4, logins, LoginScope.ALL, 1), PreviousLogins.class));
+    }
+
+    private static <T> T readAs(ComputeMessage message, Class<T> type) {
+        Serialization serialization = SerializationExtension.get(KIT.system());
+        int serializer = serialization.findSerializerFor(message).identifier();
+        return type.cast(serialization
+                .deserialize(serialization.serialize(message).get(), serializer, type.getName())
+                .get());
     }
 
     @Test

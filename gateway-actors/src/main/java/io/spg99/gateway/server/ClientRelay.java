@@ -223,7 +223,7 @@ final class ClientRelay implements ServerConnection.Receiver {
             return;
         }
         if (forClient.isReadable()) {
-            traffic.sentToClient(forClient.readableBytes());
+            countSent(forClient);
             client.write(forClient);
             pauseIfUnread();
         } else {
@@ -267,6 +267,7 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     @Override
     public void notified(ByteBuf notifications) {
+        countSent(notifications);
         client.writeAndFlush(notifications);
         pauseIfUnread();
     }
@@ -276,6 +277,12 @@ final class ClientRelay implements ServerConnection.Receiver {
         ServerConnection server = state.server();
         if (server != null && !client.isWritable()) {
             server.backend().setReading(false);
+        }
+    }
+
+    private void countSent(ByteBuf bytes) {
+        if (!connection.fromApi) {
+            traffic.sentToClient(bytes.readableBytes());
         }
     }
 }

@@ -114,6 +114,7 @@ class ConsoleIT {
         JsonNode changed = api.database("demo", "shop");
         assertEquals("1h", changed.path("idle_timeout").asText());
         assertEquals("L3", changed.path("max_profile").asText());
+        assertEquals("false", changed.path("min_profile_chosen").asText(), "a field that was not touched is not sent");
         browser.see(".happenings li", "changed the settings");
 
         browser.click("button", "Stop");
@@ -241,6 +242,10 @@ class ConsoleIT {
         browser.see(".result .cut", "first 1,000");
         browser.see(".tabs .state", "Awake");
         assertEquals("SPG99", browser.run("return document.title").asText());
+
+        runSql("BEGIN; CREATE TABLE forgotten (id int)");
+        browser.see(".result .outcome", "Rolled back");
+        browser.see(".problem", "ended inside a transaction");
 
         runSql("SELECT 1; SELECT nothing");
         browser.see(".problem", "does not exist");

@@ -30,7 +30,8 @@ final class GenerationCleanup {
     /** The data directories of generations that may have processes. */
     private final Set<Path> inUse = ConcurrentHashMap.newKeySet();
 
-    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs) {
+    GenerationCleanup(RunDirectory run, StartFiles images, PostgresLauncher launcher, ServerLogs logs)
+            throws IOException {
         this.run = run;
         this.images = images;
         this.launcher = launcher;

@@ -47,9 +47,9 @@ final class Trash implements AutoCloseable {
             Thread.ofPlatform().name("trash").daemon().factory(),
             (task, executor) -> task.run());
 
-    /** @param root a directory on the same file system as those that are deleted; it is created when needed */
-    Trash(Path root) {
-        this.root = root;
+    /** @param root a directory on the same file system as those that are deleted; it is created if missing */
+    Trash(Path root) throws IOException {
+        this.root = FileTree.makeOpen(root);
         deleter.allowCoreThreadTimeOut(true);
     }
 
@@ -57,7 +57,6 @@ final class Trash implements AutoCloseable {
     void add(Path directory, Deletion deletion) throws IOException {
         Path moved = root.resolve(UUID.randomUUID().toString());
         try {
-            FileTree.makeOpen(root);
             Files.move(directory, moved, StandardCopyOption.ATOMIC_MOVE);
         } catch (FileSystemException e) {
             // The directory was never created, or the disk is too full even for a rename.
@@ -69,13 +68,11 @@ final class Trash implements AutoCloseable {
 
     /** Deletes, in the background, what an earlier run of the program left in the trash. */
     void resume() throws IOException {
-        if (Files.isDirectory(root)) {
-            List<Path> left;
-            try (Stream<Path> children = Files.list(root)) {
-                left = children.toList();
-            }
-            left.forEach(directory -> deleteLater(directory, FileTree::delete));
+        List<Path> left;
+        try (Stream<Path> children = Files.list(root)) {
+            left = children.toList();
         }
+        left.forEach(directory -> deleteLater(directory, FileTree::delete));
     }
 
     private void deleteLater(Path directory, Deletion deletion) {

@@ -74,7 +74,8 @@ build_all() {
         target=$1/$name.so
         describe "$name"
         if [ -f "$target" ] &&
-            [ -z "$(find "$sources/$name"* "$here/spg99_postgres.h" "$0" -newer "$target")" ]; then
+            [ -z "$(find "$sources/$name"* "$0" -newer "$target")" ] &&
+            [ -z "$(find "$here" "$sources" -name '*.h' -newer "$target")" ]; then
             continue
         fi
         if [ -z "$2" ]; then

@@ -72,14 +72,24 @@ final class SessionStatus {
 
     // ---- server connections
 
-    /** Whether the session would notice nothing that other sessions have left in this connection. */
-    boolean canUse(ServerConnection server) {
-        return carried.suits(server.state());
+    /** How well a free server connection suits a session, from worst to best. */
+    enum Fit {
+        /** The session would notice what other sessions have left there. */
+        UNUSABLE,
+        /** Settings or statements must be restored, which takes round trips. */
+        NEEDS_RESTORE,
+        NEEDS_SEQUENCE_VALUES,
+        EXACT
     }
 
-    /** Whether the session can use this connection without changing a setting. */
-    boolean matches(ServerConnection server) {
-        return canUse(server) && server.state().settings().equals(carried.settings());
+    Fit fit(ServerConnection server) {
+        if (!carried.suits(server.state())) {
+            return Fit.UNUSABLE;
+        }
+        if (!carried.matches(server.state())) {
+            return Fit.NEEDS_RESTORE;
+        }
+        return carried.sequencesMissingOn(server.state()) ? Fit.NEEDS_SEQUENCE_VALUES : Fit.EXACT;
     }
 
     /** Whether the session keeps its server connection between transactions. */
@@ -122,7 +132,7 @@ final class SessionStatus {
 
     /** Whether the session cannot move to another writer now. */
     boolean blocksSwitchover() {
-        return !protocol.isIdleListener();
+        return !protocol.isIdleAndMovable();
     }
 
     // ---- sleep of the database
@@ -133,7 +143,7 @@ final class SessionStatus {
                 && !running()
                 && !state.is(Phase.WAITING)
                 && !state.is(Phase.JOINING)
-                && (carried.held().isEmpty() || protocol.pinnedOnlyByListen());
+                && (carried.held().isEmpty() || carried.pinnedButMovable());
     }
 
     /** Whether a sleeping database must wake for this session. It need not for a listener, as nothing notifies. */
@@ -142,7 +152,7 @@ final class SessionStatus {
     }
 
     boolean onlyWantsToListen() {
-        return output.loginCompleted() && input.isEmpty() && protocol.pinnedOnlyByListen();
+        return output.loginCompleted() && input.isEmpty() && carried.listens() && carried.pinnedButMovable();
     }
 
     // ---- LISTEN

@@ -102,6 +102,9 @@ final class PresenceMap {
     /** Of a block that has no place for one: it was never written, or there was no page left. */
     private static final int NO_STATE = READABLE | CUT;
 
+    /** Sixteen blocks that have {@link #NO_STATE}. */
+    private static final long ALL_WITHOUT_STATE = 0xAAAA_AAAA_AAAA_AAAAL;
+
     private static final VarHandle WORD = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONG = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -250,12 +253,28 @@ final class PresenceMap {
 
     /** All blocks from here on are local, and have no state. Not less than {@link #blocks}. */
     int extent(int index) {
+        int listedBlocks = packed(blocks(index));
         for (int slot = PAGES_OF_FILE - 1; slot >= 0; slot--) {
-            if (page(index, slot) != 0) {
-                return (slot + 1) * PAGE_BLOCKS;
+            int page = page(index, slot);
+            int inPage = page == 0 ? 0 : extentInPage(page);
+            if (inPage > 0) {
+                return Math.max(listedBlocks, slot * PAGE_BLOCKS + inPage);
             }
         }
-        return packed(blocks(index));
+        return listedBlocks;
+    }
+
+    /**
+     * Every new file takes a whole page, and most use only its first states. Reading the others one by one would take
+     * seconds in a database with thousands of new tables.
+     */
+    private int extentInPage(int page) {
+        int start = pages + (page - 1) * PAGE_BYTES;
+        int length = PAGE_BYTES;
+        while (length > 0 && bytes.getLong(start + length - Long.BYTES) == ALL_WITHOUT_STATE) {
+            length -= Long.BYTES;
+        }
+        return length * Byte.SIZE / STATE_BITS;
     }
 
     /** Index of a listed file; negative if it is not listed. */

@@ -233,12 +233,13 @@ public final class HttpApi {
     }
 
     private static Throwable notRead(Throwable failure, long maxBytes) {
+        if (failure instanceof EntityStreamException broken
+                && broken.info().summary().matches(".*chunk.* exceeds .*")) {
+            return ApiError.badRequest("a chunk of the body is too large: send smaller chunks, or a Content-Length");
+        }
         return switch (failure) {
             case TimeoutException timeout -> ApiError.badRequest("the body did not arrive in time: send it at once");
             case EntityStreamSizeException tooLarge -> ApiError.tooLarge(maxBytes);
-            case EntityStreamException broken
-            when broken.info().summary().matches(".*chunk.* exceeds .*") ->
-                ApiError.badRequest("a chunk of the body is too large: send smaller chunks, or a Content-Length");
             default -> ApiError.badRequest("the body did not arrive whole: send it again");
         };
     }

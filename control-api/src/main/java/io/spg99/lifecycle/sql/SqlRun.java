@@ -100,8 +100,7 @@ final class SqlRun {
     /** @param out takes the messages for the server */
     void hear(BackendMessage message, ByteBuf out) throws IOException {
         switch (message) {
-            case Report report when report.error() -> onError(report, out);
-            case Report notice -> answer.notice(notice);
+            case Report report -> onReport(report, out);
             case BackendMessage.Ready ready -> onReady(ready.status() != Protocol.STATUS_IDLE, out);
             case BackendMessage.Fields fields -> onFields(fields);
             case BackendMessage.Row row -> onRow(row);
@@ -185,6 +184,14 @@ final class SqlRun {
         ClientMessages.copyFail(out, "not supported over HTTP");
         // PostgreSQL ignores a Sync that it reads while it waits for the data.
         ClientMessages.sync(out);
+    }
+
+    private void onReport(Report report, ByteBuf out) throws IOException {
+        if (report.error()) {
+            onError(report, out);
+        } else {
+            answer.notice(report);
+        }
     }
 
     private void onError(Report error, ByteBuf out) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Rules W1 to W6 under many orders of events; see docs/internals/wal-simulation.md. */
 class WalSimulationTest {
 
-    /** All broken rules of docs/internals/wal-simulation.md that 10,000 seeds notice are noticed by these. */
+    /** These seeds find every deliberate bug of docs/internals/wal-simulation.md that 10,000 seeds find. */
     private static final long SEEDS = 5_000;
 
     @BeforeAll

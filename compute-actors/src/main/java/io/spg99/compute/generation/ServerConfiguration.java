@@ -102,9 +102,8 @@ final class ServerConfiguration {
                 restart_after_crash = off
                 shared_preload_libraries = %s
 
-                # WAL for the Safekeepers. What no two of them have must not be removed: their replication slot keeps it, whatever
-                # its size. Beyond that, wal_keep_size spares one that lags a little the way to a peer, and covers the time between
-                # the promotion and the slot, when only the agent writes.
+                # The Safekeepers' replication slot keeps all WAL that the quorum does not have yet, whatever its size.
+                # wal_keep_size keeps some more, so that a Safekeeper that lags a little need not ask a peer.
                 wal_level = replica
                 max_wal_senders = 10
                 max_replication_slots = 24

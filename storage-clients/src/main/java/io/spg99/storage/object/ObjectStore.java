@@ -1,8 +1,10 @@
 package io.spg99.storage.object;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -41,10 +43,48 @@ public interface ObjectStore {
      */
     byte[] read(String key, long offset, int length) throws IOException;
 
+    /**
+     * Reads several parts, and returns them in the same order. A store with a long round trip reads them in parallel, so
+     * a caller should ask for everything that it knows it needs in one call.
+     *
+     * @throws IOException as {@link #read(String, long, int)} does, if any of them fails
+     */
+    default List<byte[]> read(List<ObjectRange> ranges) throws IOException {
+        List<byte[]> parts = new ArrayList<>(ranges.size());
+        for (ObjectRange range : ranges) {
+            parts.add(read(range.key(), range.offset(), range.length()));
+        }
+        return parts;
+    }
+
+    /** Reads a part whose checksum was wrong again. A cache drops its copy and asks the storage behind it. */
+    default byte[] reread(ObjectRange range) throws IOException {
+        return read(range.key(), range.offset(), range.length());
+    }
+
+    /**
+     * Reads a part of an object whose length is not known. The result is shorter if the object ends before the range.
+     *
+     * @throws java.io.FileNotFoundException if there is none of that name
+     */
+    default byte[] readAtMost(ObjectRange range) throws IOException {
+        try (InputStream in = open(range.key())) {
+            in.skipNBytes(range.offset());
+            return in.readNBytes(range.length());
+        } catch (EOFException e) {
+            return new byte[0];
+        }
+    }
+
     boolean exists(String key) throws IOException;
 
     /** Names that begin with {@code prefix}, sorted. */
     List<String> list(String prefix) throws IOException;
+
+    /** Like {@link #list}, but only the names that sort after {@code after}. The cost follows their number. */
+    default List<String> listAfter(String prefix, String after) throws IOException {
+        return list(prefix).stream().filter(key -> key.compareTo(after) > 0).toList();
+    }
 
     /** Bytes of all objects whose names begin with {@code prefix}. */
     long size(String prefix) throws IOException;

@@ -352,24 +352,27 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     @Override
     public byte[] read(String key, long offset, int length) throws IOException {
-        String name = name(key);
-        if (length == 0) {
+        byte[] bytes = readAtMost(new ObjectRange(key, offset, length));
+        if (bytes.length != length) {
+            throw tooShort(name(key), offset, length);
+        }
+        return bytes;
+    }
+
+    @Override
+    public byte[] readAtMost(ObjectRange part) throws IOException {
+        String name = name(part.key());
+        if (part.length() == 0) {
             return new byte[0];
         }
-        String range = "bytes=" + offset + "-" + (offset + length - 1);
+        String range = "bytes=" + part.offset() + "-" + (part.end() - 1);
         try {
-            byte[] bytes = client.getObjectAsBytes(
+            return client.getObjectAsBytes(
                             request -> request.bucket(bucket).key(name).range(range))
                     .asByteArrayUnsafe();
-            if (bytes.length != length) {
-                throw tooShort(name, offset, length);
-            }
-            return bytes;
         } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
-                EOFException tooShort = tooShort(name, offset, length);
-                tooShort.initCause(e);
-                throw tooShort;
+                return new byte[0];
             }
             throw failed("read", name, e);
         } catch (SdkException e) {

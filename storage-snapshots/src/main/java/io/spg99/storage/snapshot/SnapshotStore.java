@@ -1,12 +1,14 @@
 package io.spg99.storage.snapshot;
 
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -168,6 +170,14 @@ public final class SnapshotStore {
     /** The generation has ended. */
     public void release(int generation, Manifest manifest) throws IOException {
         objects.delete(held(generation, manifest));
+    }
+
+    /** The objects that a snapshot's blocks are read from, the newest first. */
+    public List<StoredObject> objectsOf(Manifest manifest) {
+        return manifest.layers().stream()
+                .sorted(Comparator.comparing((Layer layer) -> layer.name()).reversed())
+                .map(layer -> new StoredObject(layerKey(layer.name()), layer.bytes()))
+                .toList();
     }
 
     /** All that object storage holds of the timeline, snapshots and archived WAL above all: bytes. */

@@ -18,6 +18,8 @@
   <logger name="com.zaxxer.hikari" level="WARN"/>
   <logger name="slick" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
+  <!-- Below this level it logs the headers and bodies of requests to the bucket. -->
+  <logger name="org.apache.hc" level="WARN"/>
   <!-- A Gateway that joins its cluster again counts in another registry from then on, as it should. -->
   <logger name="io.micrometer.core.instrument.composite" level="ERROR"/>
   <root level="INFO">

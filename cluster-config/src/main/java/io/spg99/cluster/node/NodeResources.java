@@ -92,7 +92,7 @@ final class NodeResources implements AutoCloseable {
             throws IOException {
         PostgresBinaries binaries =
                 Computes.postgres(config, unpacked::join, settings.postgres().resolve("binaries"), user);
-        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"));
+        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
@@ -38,20 +40,28 @@ final class ObjectStorage {
                 : Optional.empty();
     }
 
+    /** For a process that serves no metrics. */
+    static ObjectStore open(Config root, Path directory) throws IOException {
+        return open(root, directory, new CompositeMeterRegistry());
+    }
+
     /**
      * @param directory where a local one is
+     * @param meters    gets the metrics of a bucket's requests
      * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
      */
-    static ObjectStore open(Config root, Path directory) throws IOException {
+    static ObjectStore open(Config root, Path directory, MeterRegistry meters) throws IOException {
         Optional<Mistake> mistake = mistake(root);
         if (mistake.isPresent()) {
             throw new IOException(mistake.get().path() + " " + mistake.get().why());
         }
-        return isLocal(root) ? new LocalObjectStore(directory) : openS3(s3(root.getConfig("spg99.object-storage.s3")));
+        return isLocal(root)
+                ? new LocalObjectStore(directory)
+                : openS3(s3(root.getConfig("spg99.object-storage.s3")), meters);
     }
 
-    private static S3ObjectStore openS3(S3Settings settings) throws IOException {
-        S3ObjectStore store = new S3ObjectStore(settings);
+    private static S3ObjectStore openS3(S3Settings settings, MeterRegistry meters) throws IOException {
+        S3ObjectStore store = new S3ObjectStore(settings, new ObjectStorageMetrics(meters));
         try {
             store.requireConditionalWrites();
             return store;

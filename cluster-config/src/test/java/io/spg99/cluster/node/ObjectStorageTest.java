@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
 import java.io.IOException;
@@ -57,9 +59,16 @@ class ObjectStorageTest {
                     kind = s3
                     s3 { endpoint = "http://127.0.0.1:%d", bucket = pages, prefix = "a/platform", region = eu-north-1
                          access-key = key, secret-key = secret }""".formatted(server.getAddress().getPort()));
-            try (S3ObjectStore store = assertInstanceOf(S3ObjectStore.class, ObjectStorage.open(config, directory))) {
+            PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+            try (S3ObjectStore store =
+                    assertInstanceOf(S3ObjectStore.class, ObjectStorage.open(config, directory, meters))) {
                 assertEquals(false, store.exists("timelines/x"));
             }
+            String metrics = meters.scrape();
+            assertTrue(
+                    metrics.contains(
+                            "spg99_object_storage_requests_total{operation=\"head\",outcome=\"not_found\"} 1.0"),
+                    metrics);
         } finally {
             server.stop(0);
         }

@@ -163,6 +163,16 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     @Override
+    public byte[] readAtMost(ObjectRange range) throws IOException {
+        try {
+            long left = Files.size(path(range.key())) - range.offset();
+            return read(range.key(), range.offset(), Math.clamp(left, 0, range.length()));
+        } catch (NoSuchFileException e) {
+            throw missing(range.key(), e);
+        }
+    }
+
+    @Override
     public boolean exists(String key) throws IOException {
         return Files.isRegularFile(path(key));
     }

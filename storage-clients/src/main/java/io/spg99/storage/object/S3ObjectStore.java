@@ -1,23 +1,18 @@
 package io.spg99.storage.object;
 
-import java.io.ByteArrayInputStream;
+import io.spg99.storage.thread.Parallel;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.io.RandomAccessFile;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -29,14 +24,16 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.NonRetryableException;
+import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -61,7 +58,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** Bytes a second that an uplink must carry: what is sent has that much more time than what is asked. */
     private static final long SLOWEST = 64 * 1024;
 
-    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+    /** One call reads or deletes with this many requests at once. */
+    static final int PARALLEL_REQUESTS = 32;
+
+    /** One put sends this many parts at once. */
+    private static final int PARALLEL_PARTS = 8;
 
     /** For one attempt, beside the time for what is sent, and for a wait for the next bytes. */
     private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(30);
@@ -77,10 +78,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** Before the second attempt of a put that met another one's; twice as long before each further one. */
     private static final Duration CONFLICT_PAUSE = Duration.ofMillis(200);
 
-    private static final int NOT_FOUND = 404;
-    private static final int CONFLICT = 409;
-    private static final int PRECONDITION_FAILED = 412;
-    private static final int RANGE_NOT_SATISFIABLE = 416;
+    static final int NOT_FOUND = 404;
+    static final int CONFLICT = 409;
+    static final int PRECONDITION_FAILED = 412;
+    static final int RANGE_NOT_SATISFIABLE = 416;
     private static final int NOT_IMPLEMENTED = 501;
 
     private final S3Client client;
@@ -88,17 +89,26 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     /** For what is sent: the answer comes when the last byte has arrived, long after the system has taken it from us. */
     private final S3Client sender;
 
+    private final List<BucketConnections> pools;
     private final String bucket;
     private final String prefix;
     private final Duration attemptLimit;
     private final Duration callLimit;
 
     public S3ObjectStore(S3Settings settings) {
-        this(settings, ATTEMPT_LIMIT, CALL_LIMIT);
+        this(settings, RequestObserver.NONE);
+    }
+
+    public S3ObjectStore(S3Settings settings, RequestObserver observer) {
+        this(settings, observer, ATTEMPT_LIMIT, CALL_LIMIT);
     }
 
     /** With other time limits. */
     S3ObjectStore(S3Settings settings, Duration attemptLimit, Duration callLimit) {
+        this(settings, RequestObserver.NONE, attemptLimit, callLimit);
+    }
+
+    private S3ObjectStore(S3Settings settings, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
         this.bucket = settings.bucket();
         this.prefix = settings.prefix().isEmpty() ? "" : settings.prefix() + "/";
         this.attemptLimit = attemptLimit;
@@ -106,24 +116,24 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         AwsCredentialsProvider credentials = settings.credentials()
                 .<AwsCredentialsProvider>map(given -> StaticCredentialsProvider.create(credentials(given)))
                 .orElseGet(() -> DefaultCredentialsProvider.builder().build());
-        this.client = client(settings, credentials, attemptLimit);
-        this.sender = client(settings, credentials, attemptLimit.plusSeconds(PART / SLOWEST));
+        BucketConnections asking = new BucketConnections(attemptLimit, observer);
+        BucketConnections sending = new BucketConnections(attemptLimit.plusSeconds(PART / SLOWEST), observer);
+        this.pools = List.of(asking, sending);
+        this.client = client(settings, credentials, asking);
+        this.sender = client(settings, credentials, sending);
     }
 
-    /** @param silence how long to wait for the next byte of an answer */
-    private S3Client client(S3Settings settings, AwsCredentialsProvider credentials, Duration silence) {
+    private S3Client client(S3Settings settings, AwsCredentialsProvider credentials, BucketConnections connections) {
         S3ClientBuilder builder = S3Client.builder()
                 .region(Region.of(settings.region()))
                 .credentialsProvider(credentials)
-                // Not every server answers it, and the JDK gives up then. What is sent is small or goes in parts.
+                // It costs a round trip, and not every server answers it.
                 .serviceConfiguration(
                         S3Configuration.builder().expectContinueEnabled(false).build())
                 // Not every server knows the newer checksums. All know Content-MD5, which some buckets insist on.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                .httpClientBuilder(UrlConnectionHttpClient.builder()
-                        .connectionTimeout(CONNECT_LIMIT)
-                        .socketTimeout(silence))
+                .httpClient(connections)
                 .overrideConfiguration(override -> override.apiCallAttemptTimeout(attemptLimit)
                         .apiCallTimeout(callLimit)
                         .retryStrategy(retry -> retry.maxAttempts(ATTEMPTS)));
@@ -167,15 +177,16 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     /** @return false if the object is there */
-    private boolean probe(String name) {
+    private boolean probe(String name) throws IOException {
+        Upload empty = Upload.of(new byte[0]);
         try {
             client.putObject(
                     request -> request.bucket(bucket)
                             .key(name)
                             .ifNoneMatch("*")
-                            .contentMD5(md5(new byte[0]))
+                            .contentMD5(empty.md5())
                             .overrideConfiguration(limits -> limits.apiCallTimeout(PROBE_LIMIT)),
-                    RequestBody.empty());
+                    empty.body());
             return true;
         } catch (S3Exception e) {
             if (e.statusCode() == PRECONDITION_FAILED || e.statusCode() == CONFLICT) {
@@ -196,42 +207,29 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     @Override
     public boolean putIfAbsent(String key, Path content) throws IOException {
         String name = name(key);
-        if (Files.size(content) > PART) {
-            return !exists(key) && putUnlessThere(name, () -> putParts(name, content));
+        try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
+            if (file.length() > PART) {
+                return !exists(key) && putUnlessThere(name, () -> putParts(name, file));
+            }
+            return put(name, Upload.of(file, 0, file.length()));
         }
-        return put(name, Files.readAllBytes(content));
     }
 
     @Override
     public boolean putIfAbsent(String key, byte[] content) throws IOException {
-        return put(name(key), content);
+        return put(name(key), Upload.of(content));
     }
 
-    private boolean put(String name, byte[] content) throws IOException {
+    private boolean put(String name, Upload content) throws IOException {
         return putUnlessThere(
                 name,
                 () -> sender.putObject(
                         request -> request.bucket(bucket)
                                 .key(name)
                                 .ifNoneMatch("*")
-                                .contentMD5(md5(content))
-                                .overrideConfiguration(limits -> limit(limits, content.length)),
-                        body(content)));
-    }
-
-    /** Not copied: a part may be large. */
-    private static RequestBody body(byte[] content) {
-        return RequestBody.fromContentProvider(
-                () -> new ByteArrayInputStream(content), content.length, "application/octet-stream");
-    }
-
-    private static String md5(byte[] content) {
-        try {
-            return Base64.getEncoder()
-                    .encodeToString(MessageDigest.getInstance("MD5").digest(content));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has MD5", e);
-        }
+                                .contentMD5(content.md5())
+                                .overrideConfiguration(limits -> limit(limits, content.length())),
+                        content.body()));
     }
 
     private void limit(AwsRequestOverrideConfiguration.Builder limits, long sent) {
@@ -277,7 +275,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    private void putParts(String name, Path content) throws IOException {
+    private void putParts(String name, RandomAccessFile content) throws IOException {
         String upload = client.createMultipartUpload(
                         request -> request.bucket(bucket).key(name))
                 .uploadId();
@@ -296,31 +294,26 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
-    private List<CompletedPart> putParts(String name, String upload, Path content) throws IOException {
-        List<CompletedPart> parts = new ArrayList<>();
-        try (FileChannel file = FileChannel.open(content, StandardOpenOption.READ)) {
-            int size = partSize(file.size());
-            for (long offset = 0; offset < file.size(); offset += size) {
-                ByteBuffer part = ByteBuffer.allocate((int) Math.min(size, file.size() - offset));
-                while (part.hasRemaining()) {
-                    if (file.read(part, offset + part.position()) < 0) {
-                        throw new EOFException("file became shorter while it was read: file=" + content);
-                    }
-                }
-                int number = parts.size() + 1;
-                String tag = sender.uploadPart(
-                                request -> request.bucket(bucket)
-                                        .key(name)
-                                        .uploadId(upload)
-                                        .partNumber(number)
-                                        .contentMD5(md5(part.array()))
-                                        .overrideConfiguration(limits -> limit(limits, part.capacity())),
-                                body(part.array()))
-                        .eTag();
-                parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
-            }
-        }
-        return parts;
+    private List<CompletedPart> putParts(String name, String upload, RandomAccessFile file) throws IOException {
+        long length = file.length();
+        long size = partSize(length);
+        List<Integer> numbers = IntStream.rangeClosed(1, (int) Math.ceilDiv(length, size))
+                .boxed()
+                .toList();
+        return Parallel.map(numbers, PARALLEL_PARTS, number -> {
+            long offset = (number - 1) * size;
+            Upload part = Upload.of(file, offset, Math.min(size, length - offset));
+            String tag = sender.uploadPart(
+                            request -> request.bucket(bucket)
+                                    .key(name)
+                                    .uploadId(upload)
+                                    .partNumber(number)
+                                    .contentMD5(part.md5())
+                                    .overrideConfiguration(limits -> limit(limits, part.length())),
+                            part.body())
+                    .eTag();
+            return CompletedPart.builder().partNumber(number).eTag(tag).build();
+        });
     }
 
     /** Whole megabytes. */
@@ -360,6 +353,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     @Override
+    public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
+        return Parallel.map(ranges, PARALLEL_REQUESTS, range -> read(range.key(), range.offset(), range.length()));
+    }
+
+    @Override
     public byte[] readAtMost(ObjectRange part) throws IOException {
         String name = name(part.key());
         if (part.length() == 0) {
@@ -367,9 +365,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
         String range = "bytes=" + part.offset() + "-" + (part.end() - 1);
         try {
-            return client.getObjectAsBytes(
-                            request -> request.bucket(bucket).key(name).range(range))
-                    .asByteArrayUnsafe();
+            return client.getObject(
+                    request -> request.bucket(bucket).key(name).range(range),
+                    (response, body) -> receive(part, response, body));
         } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return new byte[0];
@@ -377,6 +375,28 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             throw failed("read", name, e);
         } catch (SdkException e) {
             throw failed("read", name, e);
+        }
+    }
+
+    /** Reads the body straight into its array. The SDK repeats the request if the body breaks off. */
+    private static byte[] receive(ObjectRange part, GetObjectResponse response, AbortableInputStream body) {
+        Long declared = response.contentLength();
+        boolean fromStart = response.contentRange() == null;
+        if ((fromStart && part.offset() > 0) || (declared != null && declared > part.length())) {
+            body.abort();
+            throw NonRetryableException.create("the server ignores the header Range");
+        }
+        try {
+            if (declared == null) {
+                return body.readNBytes(part.length());
+            }
+            byte[] bytes = new byte[declared.intValue()];
+            if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
+                throw new EOFException("the body is shorter than its declared length");
+            }
+            return bytes;
+        } catch (IOException e) {
+            throw RetryableException.create("the response broke off: " + e.getMessage(), e);
         }
     }
 
@@ -405,7 +425,19 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     @Override
     public List<String> list(String start) throws IOException {
-        return objects(start).stream()
+        return keys(objects(start, null));
+    }
+
+    @Override
+    public List<String> listAfter(String start, String after) throws IOException {
+        // The filter is for servers that ignore start-after.
+        return keys(objects(start, prefix + after)).stream()
+                .filter(key -> key.compareTo(after) > 0)
+                .toList();
+    }
+
+    private List<String> keys(List<S3Object> objects) {
+        return objects.stream()
                 .map(object -> object.key().substring(prefix.length()))
                 .sorted()
                 .toList();
@@ -413,13 +445,14 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     @Override
     public long size(String start) throws IOException {
-        return objects(start).stream().mapToLong(S3Object::size).sum();
+        return objects(start, null).stream().mapToLong(S3Object::size).sum();
     }
 
-    private List<S3Object> objects(String start) throws IOException {
+    private List<S3Object> objects(String start, @Nullable String afterName) throws IOException {
         try {
             return client
-                    .listObjectsV2Paginator(request -> request.bucket(bucket).prefix(prefix + start))
+                    .listObjectsV2Paginator(request ->
+                            request.bucket(bucket).prefix(prefix + start).startAfter(afterName))
                     .contents()
                     .stream()
                     .toList();
@@ -438,6 +471,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         }
     }
 
+    /** With a request for each object, because not every server has S3's request that deletes many. */
+    @Override
+    public void deleteAll(String start) throws IOException {
+        Parallel.map(list(start), PARALLEL_REQUESTS, key -> {
+            delete(key);
+            return key;
+        });
+    }
+
     private IOException failed(String what, String name, Exception cause) {
         if (cause instanceof S3Exception s3 && s3.statusCode() == NOT_FOUND && !what.equals("written")) {
             FileNotFoundException missing = new FileNotFoundException("no such object: key=" + name);
@@ -453,5 +495,6 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     public void close() {
         client.close();
         sender.close();
+        pools.forEach(BucketConnections::close);
     }
 }

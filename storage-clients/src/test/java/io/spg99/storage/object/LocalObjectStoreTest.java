@@ -192,4 +192,14 @@ class LocalObjectStoreTest {
             assertThrows(IllegalArgumentException.class, () -> store.open(key), key);
         }
     }
+
+    @Test
+    void givenARangeThatPassesTheEnd_whenReadAtMost_thenTheRestOfTheObjectIsReturned() throws IOException {
+        store.putIfAbsent("a", new byte[] {1, 2, 3});
+
+        assertArrayEquals(new byte[] {2}, store.readAtMost(new ObjectRange("a", 1, 1)));
+        assertArrayEquals(new byte[] {2, 3}, store.readAtMost(new ObjectRange("a", 1, Integer.MAX_VALUE)));
+        assertArrayEquals(new byte[0], store.readAtMost(new ObjectRange("a", 9, 1)));
+        assertThrows(FileNotFoundException.class, () -> store.readAtMost(new ObjectRange("b", 0, 1)));
+    }
 }

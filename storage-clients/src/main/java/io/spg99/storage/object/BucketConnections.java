@@ -1,0 +1,112 @@
+package io.spg99.storage.object;
+
+import io.spg99.storage.object.RequestObserver.Operation;
+import io.spg99.storage.object.RequestObserver.Outcome;
+import java.io.IOException;
+import java.time.Duration;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.HttpExecuteResponse;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpHeaders;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+
+/** A pool of HTTP connections to a bucket. It reports each request to a {@link RequestObserver}. */
+final class BucketConnections implements SdkHttpClient {
+
+    /** Callers limit their own requests. This is above their sum, so that no wake waits for another database's scan. */
+    private static final int MOST_CONNECTIONS = 2048;
+
+    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
+
+    /**
+     * S3 closes an idle connection sooner, which the pool notices before it reuses one. A firewall that forgets a
+     * connection without notice usually waits for some minutes.
+     */
+    private static final Duration IDLE_LIMIT = Duration.ofSeconds(60);
+
+    private final SdkHttpClient pool;
+    private final RequestObserver observer;
+
+    /** @param silence how long to wait for the next byte of a response */
+    BucketConnections(Duration silence, RequestObserver observer) {
+        this.pool = Apache5HttpClient.builder()
+                .maxConnections(MOST_CONNECTIONS)
+                .connectionTimeout(CONNECT_LIMIT)
+                .connectionMaxIdleTime(IDLE_LIMIT)
+                .socketTimeout(silence)
+                .expectContinueEnabled(false)
+                .build();
+        this.observer = observer;
+    }
+
+    @Override
+    public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+        ExecutableHttpRequest prepared = pool.prepareRequest(request);
+        return new ExecutableHttpRequest() {
+            @Override
+            public HttpExecuteResponse call() throws IOException {
+                return observe(request.httpRequest(), prepared);
+            }
+
+            @Override
+            public void abort() {
+                prepared.abort();
+            }
+        };
+    }
+
+    private HttpExecuteResponse observe(SdkHttpRequest request, ExecutableHttpRequest prepared) throws IOException {
+        Operation operation = operation(request);
+        Outcome outcome = Outcome.ERROR;
+        long bytes = 0;
+        long began = System.nanoTime();
+        try {
+            HttpExecuteResponse response = prepared.call();
+            outcome = outcome(response.httpResponse().statusCode());
+            if (outcome == Outcome.OK && operation != Operation.HEAD) {
+                bytes = length(operation == Operation.PUT ? request : response.httpResponse());
+            }
+            return response;
+        } finally {
+            observer.ended(operation, outcome, bytes, Duration.ofNanos(System.nanoTime() - began));
+        }
+    }
+
+    private static Operation operation(SdkHttpRequest request) {
+        return switch (request.method()) {
+            case GET ->
+                request.firstMatchingRawQueryParameter("list-type").isPresent() ? Operation.LIST : Operation.GET;
+            case HEAD -> Operation.HEAD;
+            case DELETE -> Operation.DELETE;
+            default -> Operation.PUT;
+        };
+    }
+
+    private static Outcome outcome(int status) {
+        return switch (status) {
+            case S3ObjectStore.NOT_FOUND, S3ObjectStore.RANGE_NOT_SATISFIABLE -> Outcome.NOT_FOUND;
+            case S3ObjectStore.CONFLICT, S3ObjectStore.PRECONDITION_FAILED -> Outcome.CONFLICT;
+            default -> status / 100 == 2 ? Outcome.OK : Outcome.ERROR;
+        };
+    }
+
+    /** A signed body is sent in chunks, and its own length is in another header. */
+    private static long length(SdkHttpHeaders headers) {
+        return headers.firstMatchingHeader("x-amz-decoded-content-length")
+                .or(() -> headers.firstMatchingHeader("Content-Length"))
+                .map(Long::parseLong)
+                .orElse(0L);
+    }
+
+    @Override
+    public String clientName() {
+        return pool.clientName();
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}

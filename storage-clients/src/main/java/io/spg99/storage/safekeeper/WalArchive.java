@@ -1,7 +1,9 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -9,7 +11,9 @@ import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +26,13 @@ public final class WalArchive {
 
     private static final Logger LOG = LoggerFactory.getLogger(WalArchive.class);
 
+    /** A sink gets at most this many bytes at once. */
     private static final int CHUNK = 1 << 20;
+
+    /** The archive is read in parts of this size, several at once: two segments of 16 MB in one round trip. */
+    private static final int PART = 4 << 20;
+
+    private static final int PARALLEL_PARTS = 8;
 
     private final ObjectStore objects;
     private final TimelineId timeline;
@@ -56,33 +66,48 @@ public final class WalArchive {
             try {
                 fetch.fetch(sources, history, position.next, to, position);
             } catch (ReplicationException e) {
-                if (!read(history, to, position)) {
-                    throw e;
-                }
+                Lsn missing = position.next;
                 while (position.next.isBefore(to) && read(history, to, position)) {
                     // As long as there is more: Safekeepers have what comes after.
                 }
+                if (position.next.equals(missing)) {
+                    throw e;
+                }
+                LOG.info("timeline={} WAL {}..{} comes from the archive", timeline, missing, position.next);
             }
         }
     }
 
-    /** Reads the rest of one segment. @return false if it is not here */
+    /** Reads the next parts. Returns false if the archive ends among them. */
     private boolean read(WalHistory history, Lsn to, Position position) throws IOException {
-        Lsn from = position.next;
-        String key = key(history, from.segment(segmentSize));
-        Lsn end = Lsn.min(to, from.segmentStart(segmentSize).plus(segmentSize));
-        try {
-            while (position.next.isBefore(end)) {
-                int length = (int) Math.min(CHUNK, end.minus(position.next));
-                byte[] bytes = objects.read(key, position.next.offset(segmentSize), length);
-                position.accept(position.next, ByteBuffer.wrap(bytes));
-            }
-        } catch (FileNotFoundException | EOFException e) {
-            LOG.debug("not in the archive: object={}", key, e);
-            return false;
+        List<ObjectRange> parts = new ArrayList<>();
+        Lsn at = position.next;
+        while (at.isBefore(to) && parts.size() < PARALLEL_PARTS) {
+            Lsn end = Lsn.min(to, at.segmentStart(segmentSize).plus(segmentSize));
+            int length = (int) Math.min(PART, end.minus(at));
+            parts.add(new ObjectRange(key(history, at.segment(segmentSize)), at.offset(segmentSize), length));
+            at = at.plus(length);
         }
-        LOG.info("timeline={} WAL {}..{} comes from the archive", timeline, from, end);
+        for (Optional<byte[]> part : Parallel.map(parts, PARALLEL_PARTS, this::readIfArchived)) {
+            if (part.isEmpty()) {
+                return false;
+            }
+            byte[] bytes = part.get();
+            for (int offset = 0; offset < bytes.length; offset += CHUNK) {
+                position.accept(
+                        position.next, ByteBuffer.wrap(bytes).slice(offset, Math.min(CHUNK, bytes.length - offset)));
+            }
+        }
         return true;
+    }
+
+    private Optional<byte[]> readIfArchived(ObjectRange part) throws IOException {
+        try {
+            return Optional.of(objects.read(part.key(), part.offset(), part.length()));
+        } catch (FileNotFoundException | EOFException e) {
+            LOG.debug("not in the archive: object={}", part.key(), e);
+            return Optional.empty();
+        }
     }
 
     private static final class Position implements WalSink {

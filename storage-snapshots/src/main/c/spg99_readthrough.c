@@ -58,7 +58,7 @@ _Static_assert(XLOG_BLCKSZ == BLOCK, "write_segment takes a block of WAL for a b
 
 /*** The presence map ***/
 
-#define MAP_MAGIC "SPG99RT2"
+#define MAP_MAGIC "SPG99RT3"
 
 struct header
 {
@@ -74,6 +74,8 @@ struct header
     uint64_t slots;    /* where in the map the numbers of pages begin: PAGES_OF_FILE u32 for each entry; 0 none, else 1 + number */
     uint64_t index;    /* where the index of added entries begins: 2 * room u32, hashed; 0 none, else 1 + number among the added */
     uint64_t states;   /* where the pages begin */
+    uint32_t window;   /* a scan asks for at most this many blocks ahead; the agent may change it at any time */
+    uint32_t far;      /* 1 while the agent finds the source far, else 0 */
 };
 
 struct entry /* listed ones are sorted by the first three, as unsigned numbers */
@@ -84,7 +86,8 @@ struct entry /* listed ones are sorted by the first three, as unsigned numbers *
     uint32_t blocks;       /* blocks of this file in the snapshot; 0 of an added one */
     uint32_t place;        /* PLACE_* */
     uint32_t evictions;    /* counted before blocks of this file are punched out */
-    uint64_t states;       /* where in the map the states of these blocks begin, in bytes; a multiple of 4 */
+    uint32_t states;       /* where in the map the states of these blocks begin, in bytes; a multiple of 4 */
+    uint32_t touched;      /* bit n is set before a state of the PAGE_BLOCKS blocks from n * PAGE_BLOCKS on first changes */
 };
 
 /*
@@ -97,7 +100,7 @@ struct entry /* listed ones are sorted by the first three, as unsigned numbers *
 #define SEGMENT_BLOCKS RELSEG_SIZE /* no relation file has more */
 #define PAGES_OF_FILE (SEGMENT_BLOCKS / PAGE_BLOCKS)
 
-_Static_assert(sizeof(struct header) == 72 && sizeof(struct entry) == 32, "as in PresenceMap");
+_Static_assert(sizeof(struct header) == 80 && sizeof(struct entry) == 32, "as in PresenceMap");
 
 enum
 {
@@ -145,9 +148,21 @@ struct request
 
 /*** Sequential reads ***/
 
-#define AHEAD_AFTER 8 /* blocks read in a row before we read ahead */
+#define AHEAD_AFTER 8 /* blocks that a scan has read before we read ahead */
 #define AHEAD_MIN 32
-#define AHEAD_MAX 512
+#define AHEAD_STEP 256    /* a large window is filled up whenever this many blocks of it have been read */
+#define GROWTH_NEAR 2     /* the window is this many times what the scan has read */
+#define GROWTH_FAR 4      /* each step of its growth costs a round trip */
+#define SKIP_PER_READ 8   /* a scan may skip this many blocks for each one that it has just read */
+#define REQUEST_BLOCKS 64 /* ReadThrough.MOST_BLOCKS */
+
+struct scan
+{
+    uint32_t next;   /* block after the last one read */
+    uint32_t run;    /* blocks read one after the other up to there */
+    uint32_t read;   /* blocks that this scan has read, in all its runs */
+    uint32_t hinted; /* end of what was asked for ahead of it */
+};
 
 /*** What this process knows ***/
 
@@ -157,9 +172,7 @@ struct request
 static struct
 {
     uint32_t watched; /* index of the entry + 1 */
-    uint32_t next;    /* block after the last one read */
-    uint32_t run;     /* blocks read one after the other up to there */
-    uint32_t hinted;  /* end of what was asked for ahead of this run */
+    struct scan scan;
     bool temporary;   /* of a sort or the like */
 } fds[MAX_FD];
 
@@ -578,6 +591,8 @@ static void name_of(const struct entry *entry, char *name)
         snprintf(name + length, NAME_BYTES - (size_t) length, ".%u", entry->fork_segment & 0xFFFFFF);
 }
 
+static void pad_states(struct entry *entry);
+
 /* Makes the sparse file unless it is there. */
 static int materialise(struct entry *entry)
 {
@@ -603,6 +618,8 @@ static int materialise(struct entry *entry)
     error = fd < 0 || LIBC(ftruncate)(fd, (off_t) entry->blocks * BLOCK) != 0 ? errno : 0;
     if (fd >= 0)
         LIBC(close)(fd);
+    if (error == 0)
+        pad_states(entry);
     __atomic_store_n(&entry->place, error == 0 ? PLACE_HERE : PLACE_ABSENT, __ATOMIC_RELEASE);
     errno = error;
     return error == 0 ? 0 : -1;
@@ -638,6 +655,15 @@ static uint32_t *page(uint32_t number)
     return (uint32_t *) ((char *) map + map->states + (uint64_t) number * PAGE_BYTES);
 }
 
+/* Before a state leaves its first value: the agent looks only at the states of which it was told in this way. */
+static void touch(struct entry *entry, uint32_t block)
+{
+    uint32_t bit = 1u << (block / PAGE_BLOCKS);
+
+    if ((__atomic_load_n(&entry->touched, __ATOMIC_ACQUIRE) & bit) == 0)
+        __atomic_fetch_or(&entry->touched, bit, __ATOMIC_SEQ_CST);
+}
+
 /* NULL if the block is CUT and has no word. */
 static uint32_t *word_of(struct entry *entry, uint32_t block)
 {
@@ -663,6 +689,7 @@ static uint32_t *make_word_of(struct entry *entry, uint32_t block)
         return word_of(entry, block);
     for (uint32_t i = 0; i < PAGE_BLOCKS / PER_WORD; i++)
         page(number)[i] = EACH(READABLE | CUT);
+    touch(entry, block);
     /* If another process is faster, its page it is; this one is lost. */
     __atomic_compare_exchange_n(slot_of(entry, block), &none, number + 1, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE);
     return word_of(entry, block);
@@ -696,11 +723,19 @@ static bool change_state(struct entry *entry, uint32_t block, uint32_t from, uin
     old = __atomic_load_n(word, __ATOMIC_ACQUIRE);
     while ((old >> shift & 15) == from)
     {
+        touch(entry, block);
         if (__atomic_compare_exchange_n(word, &old, (old & ~(15u << shift)) | to << shift, false, __ATOMIC_ACQ_REL,
                                         __ATOMIC_ACQUIRE))
             return true;
     }
     return false;
+}
+
+/* For the creator of a file: the rest of its last word of states is beyond the snapshot, and is never fetched. */
+static void pad_states(struct entry *entry)
+{
+    for (uint32_t block = entry->blocks; block < packed(entry); block++)
+        change_state(entry, block, MISSING, READABLE | CUT);
 }
 
 /* If blocks first to end - 1 can all be read, says that they are used; if not, which is the first that cannot. */
@@ -766,6 +801,7 @@ static int cut(struct entry *entry, uint32_t first)
             first = (first / PAGE_BLOCKS + 1) * PAGE_BLOCKS;
             continue;
         }
+        touch(entry, first);
         old = __atomic_load_n(word, __ATOMIC_ACQUIRE);
         busy = (old | old >> 1) & ~(old >> 3) & EACH(1) & mask;
         if (busy != 0)
@@ -927,31 +963,61 @@ static struct range range_of(off_t offset, size_t length)
     return range;
 }
 
-/* Asks for what a sequential scan will read next. */
-static void look_ahead(int fd, struct entry *entry, struct range range)
+static uint32_t least(uint32_t a, uint32_t b)
 {
+    return a < b ? a : b;
+}
+
+/*
+ * A scan moves forward, but may skip blocks: PostgreSQL does not read those that it has in its buffers, and a parallel
+ * worker skips the chunks of the other workers. A chunk is 1/2048 of the table, so it is often only a few blocks.
+ */
+static bool continues(const struct scan *scan, uint32_t first)
+{
+    return first >= scan->next &&
+           (first - scan->next <= scan->run * SKIP_PER_READ || (scan->run >= AHEAD_AFTER && first < scan->hinted));
+}
+
+static uint32_t window_of(const struct scan *scan, uint32_t growth)
+{
+    uint32_t window = scan->read * growth;
+
+    return least(window < AHEAD_MIN ? AHEAD_MIN : window, __atomic_load_n(&map->window, __ATOMIC_RELAXED));
+}
+
+/* Asks for what a scan will read next. Missing says that nobody was fetching the range when the read began. */
+static void look_ahead(struct scan *scan, struct entry *entry, struct range range, bool far, bool missing)
+{
+    uint32_t growth = far ? GROWTH_FAR : GROWTH_NEAR;
     uint32_t window;
     uint32_t from;
     uint32_t to;
 
-    if (range.first != fds[fd].next)
+    if (!continues(scan, range.first))
+        *scan = (struct scan) {0};
+    else if (missing && range.first < scan->hinted)
     {
-        fds[fd].run = 0;
-        fds[fd].hinted = 0;
+        /* The hint was dropped, or its blocks were evicted or still wait their turn: ask again, for half as much. */
+        scan->read = window_of(scan, growth) / growth / 2;
+        scan->hinted = 0;
     }
-    fds[fd].next = range.end;
-    fds[fd].run += range.end - range.first;
-    if (fds[fd].run < AHEAD_AFTER)
+    scan->run = (range.first == scan->next ? scan->run : 0) + range.end - range.first;
+    scan->read += range.end - range.first;
+    scan->next = range.end;
+    if (scan->read < AHEAD_AFTER)
         return;
-    window = fds[fd].run * 2;
-    window = window < AHEAD_MIN ? AHEAD_MIN : window > AHEAD_MAX ? AHEAD_MAX : window;
-    if (fds[fd].hinted >= range.end + window / 2)
+    window = window_of(scan, growth);
+    to = range.end + window;
+    if (scan->hinted + least(window / 2, AHEAD_STEP) >= to)
         return;
-    from = fds[fd].hinted > range.end ? fds[fd].hinted : range.end;
-    to = range.end + window < SEGMENT_BLOCKS ? range.end + window : SEGMENT_BLOCKS;
+    /* Aligned, the hints of parallel workers add up to whole requests. */
+    if (window >= 2 * REQUEST_BLOCKS)
+        to -= to % REQUEST_BLOCKS;
+    from = scan->hinted > range.end ? scan->hinted : range.end;
+    scan->hinted = to;
+    to = least(to, SEGMENT_BLOCKS);
     if (from < to && any_missing(entry, from, to))
         hint(entry, from, to - from);
-    fds[fd].hinted = range.end + window;
 }
 
 struct io
@@ -1006,10 +1072,17 @@ static bool read_image(struct entry *entry, struct range range, const struct io 
 static ssize_t read_blocks(struct entry *entry, const struct io *io)
 {
     struct range range = range_of(io->offset, io->length);
+    struct scan *scan = &fds[io->fd].scan;
+    bool far = __atomic_load_n(&map->far, __ATOMIC_RELAXED) != 0;
     bool hit = true;
+    bool missing;
 
     if (range.first == range.end)
         return do_read(io);
+    missing = state_of(entry, range.first) == MISSING;
+    /* A far source answers the hint and the read in the same round trip. A near one would do the hint's work first. */
+    if (far)
+        look_ahead(scan, entry, range, far, missing);
     for (;;)
     {
         uint32_t evictions = __atomic_load_n(&entry->evictions, __ATOMIC_ACQUIRE);
@@ -1032,7 +1105,8 @@ static ssize_t read_blocks(struct entry *entry, const struct io *io)
             continue;
         if (hit)
             count_hits(range.end - range.first);
-        look_ahead(io->fd, entry, range);
+        if (!far)
+            look_ahead(scan, entry, range, far, missing);
         return got;
     }
 }
@@ -1184,9 +1258,7 @@ static int opened(int fd, struct entry *entry)
         return -1;
     }
     fds[fd].watched = entry == NULL ? NOT_WATCHED : (uint32_t) (entry - entries) + 1;
-    fds[fd].next = 0;
-    fds[fd].run = 0;
-    fds[fd].hinted = 0;
+    fds[fd].scan = (struct scan) {0};
     fds[fd].temporary = false;
     return fd;
 }

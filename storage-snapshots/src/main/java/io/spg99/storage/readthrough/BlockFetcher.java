@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,11 +33,30 @@ final class BlockFetcher {
     /** All parts of the agent log under one name. */
     private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
 
-    /** Read-ahead stops while this many blocks (32 MB) are in flight. */
-    private static final int MOST_AHEAD = 4096;
+    /**
+     * Read-ahead waits while this many requests (24 MB) are in flight. A generation has more threads for its source than
+     * that, so a read of PostgreSQL finds a free one.
+     */
+    static final int MOST_REQUESTS = 48;
 
-    /** One {@link #fetch} has only this many requests in flight, so that PostgreSQL's reads come first. */
-    private static final int LANES = 4;
+    /** Read-ahead and each {@link #fetch} may always have this many requests in flight. A near source needs no more. */
+    static final int LEAST_REQUESTS = 4;
+
+    /** One {@link #fetch} from a far source has up to this many, which leaves room for scans. */
+    static final int FAR_FETCH_REQUESTS = 24;
+
+    /** All agents of a process share its heap. Read-ahead slows down when their requests fill a sixteenth of it. */
+    private static final long MOST_BLOCKS_OF_PROCESS = Runtime.getRuntime().maxMemory() / 16 / RelationFile.BLOCK;
+
+    private static final AtomicInteger BLOCKS_OF_PROCESS = new AtomicInteger();
+
+    /** How many blocks a scan asks for ahead at most: 4 MB from a near source, and 32 MB from a far one. */
+    private static final int NEAR_WINDOW = 512;
+
+    private static final int FAR_WINDOW = 4096;
+
+    /** The oldest waiting hint is dropped beyond this number. Recovery has 256 outstanding. */
+    private static final int MOST_HINTS = 1024;
 
     /** One request to the source. */
     private static final class Fill {
@@ -84,6 +104,17 @@ final class BlockFetcher {
         }
     }
 
+    /** One call of {@link #fetch}. */
+    private static final class Batch {
+        final Deque<List<Piece>> requests;
+        final CompletableFuture<Void> done = new CompletableFuture<>();
+        int running;
+
+        Batch(List<List<Piece>> requests) {
+            this.requests = new ArrayDeque<>(requests);
+        }
+    }
+
     private final Path pgdata;
     private final PresenceMap map;
     private final BlockSource source;
@@ -96,7 +127,12 @@ final class BlockFetcher {
     /** The pieces in flight, by the index of their file. */
     private final Map<Integer, List<Filling>> fills = new HashMap<>();
 
-    private int blocksInFlight;
+    /** The hints for which there was no room yet. Their blocks are not claimed, so a read does not wait for them. */
+    private final Deque<Piece> hints = new ArrayDeque<>();
+
+    private final SourceLatency latency = new SourceLatency();
+
+    private int requestsInFlight;
 
     /** Whether the last fill failed. */
     private boolean sourceFails;
@@ -121,25 +157,27 @@ final class BlockFetcher {
         this.statistics = statistics;
         this.loop = loop;
         this.settings = settings;
+        publishWindow();
+    }
+
+    /** A window takes at most a quarter of the cache, or its blocks would displace each other. */
+    private void publishWindow() {
+        long window =
+                Math.min(latency.isFar() ? FAR_WINDOW : NEAR_WINDOW, settings.cacheLimit() / RelationFile.BLOCK / 4);
+        map.setReadAhead((int) window, latency.isFar());
+    }
+
+    /** Whether a request that nobody waits for may begin. */
+    private boolean hasRoom() {
+        return requestsInFlight < LEAST_REQUESTS
+                || (requestsInFlight < MOST_REQUESTS && BLOCKS_OF_PROCESS.get() < MOST_BLOCKS_OF_PROCESS);
     }
 
     /** See {@link ReadThrough#fetch}. Any thread may call it. */
     CompletionStage<Void> fetch(List<BlockRange> ranges) {
-        Deque<Need> needs = split(ranges);
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        List<CompletableFuture<Void>> lanes = new ArrayList<>();
-        for (int i = 0; i < LANES; i++) {
-            CompletableFuture<Void> lane = new CompletableFuture<>();
-            lanes.add(lane);
-            loop.submit(() -> fetchNext(needs, lane));
-        }
-        lanes.forEach(lane -> lane.whenComplete((nothing, e) -> {
-            if (e != null) {
-                done.completeExceptionally(e);
-            }
-        }));
-        CompletableFuture.allOf(lanes.toArray(CompletableFuture[]::new)).thenRun(() -> done.complete(null));
-        return done.minimalCompletionStage();
+        Batch batch = new Batch(Piece.requests(listed(ranges)));
+        loop.submit(() -> advance(batch));
+        return batch.done.minimalCompletionStage();
     }
 
     /** See {@link ReadThrough#foresee}. Any thread may call it. */
@@ -164,6 +202,10 @@ final class BlockFetcher {
                 statistics.countMiss();
             }
         }
+        if (piece.count() == 1 && latency.isFar() && !evictor.isFull() && hasRoom()) {
+            // The round trip brings the whole group anyway. The need joins that fill, and asks alone if it fails.
+            statistics.countReadAhead(Math.max(0, fetchGroup(piece.file(), piece.first()) - 1));
+        }
         process(need);
     }
 
@@ -174,72 +216,97 @@ final class BlockFetcher {
      * together with such a block are fetched too: they are likely to be needed, and would be decompressed again then.
      */
     void hint(Piece piece) {
-        int file = piece.file();
-        int first = piece.first();
         if (piece.count() > 1) {
-            startFills(List.of(piece), null);
-        } else if (!fetchingForRecovery
-                && map.state(file, first) == PresenceMap.MISSING
-                && blocksInFlight < MOST_AHEAD) {
-            List<Piece> claimed = new ArrayList<>();
-            for (BlockRange range : source.together(map.file(file), first)) {
-                int index = map.indexOf(range.file());
-                // A file that is still absent is left out: creating it takes longer than fetching a block.
-                if (index >= 0 && (index == file || map.place(index) == PresenceMap.HERE)) {
-                    claim(index, range.first(), Math.min(map.blocks(index), range.first() + range.count()), claimed);
-                }
-            }
-            if (!claimed.isEmpty()) {
-                start(new Fill(claimed, null));
-            }
-        }
-    }
-
-    /** Splits the listed blocks of the ranges into needs of one request each. */
-    private Deque<Need> split(List<BlockRange> ranges) {
-        Deque<Need> needs = new ArrayDeque<>();
-        List<Piece> pieces = new ArrayList<>();
-        int count = 0;
-        for (BlockRange range : ranges) {
-            int index = map.indexOf(range.file());
-            int end = index < 0 ? 0 : Math.min(map.blocks(index), range.first() + range.count());
-            int first = range.first();
-            while (first < end) {
-                int part = Math.min(MOST_BLOCKS - count, end - first);
-                pieces.add(new Piece(index, first, part));
-                first += part;
-                count += part;
-                if (count == MOST_BLOCKS) {
-                    needs.add(new Need(pieces));
-                    pieces = new ArrayList<>();
-                    count = 0;
-                }
-            }
-        }
-        if (count > 0) {
-            needs.add(new Need(pieces));
-        }
-        return needs;
-    }
-
-    /** Fetches the needs one after the other, on the loop's thread. The lanes of one fetch share the queue. */
-    private void fetchNext(Deque<Need> needs, CompletableFuture<Void> lane) {
-        Need need = needs.poll();
-        if (need == null) {
-            lane.complete(null);
+            evictor.spare(piece);
+        } else if (fetchingForRecovery) {
             return;
         }
-        need.answer.whenComplete((available, e) -> {
-            if (e != null || !available) {
-                needs.clear();
-                lane.completeExceptionally(
-                        new IOException("blocks cannot be had: " + describe(need.pieces), need.failure));
-            } else {
-                // A direct call could overflow the stack, because thousands of needs may be local already.
-                loop.submit(() -> fetchNext(needs, lane));
+        if (hints.size() == MOST_HINTS) {
+            hints.removeFirst();
+        }
+        hints.addLast(piece);
+        readAhead();
+    }
+
+    /** Starts requests for the waiting hints, oldest first, while there is room. */
+    private void readAhead() {
+        while (!hints.isEmpty() && hasRoom()) {
+            Piece piece = hints.removeFirst();
+            if (piece.count() == 1) {
+                statistics.countReadAhead(fetchGroup(piece.file(), piece.first()));
+                continue;
             }
-        });
-        process(need);
+            // Requests end at multiples of their size, so that no compressed group is fetched by two of them.
+            int end = Math.min(piece.end(), (piece.first() / MOST_BLOCKS + 1) * MOST_BLOCKS);
+            if (end < piece.end()) {
+                hints.addFirst(new Piece(piece.file(), end, piece.end() - end));
+            }
+            List<Piece> claimed = new ArrayList<>();
+            claim(piece.file(), piece.first(), end, claimed);
+            statistics.countReadAhead(startUnowned(claimed));
+        }
+    }
+
+    /** Fetches a missing block with those that are compressed together with it, and returns how many that are. */
+    private int fetchGroup(int file, int block) {
+        if (map.state(file, block) != PresenceMap.MISSING) {
+            return 0;
+        }
+        List<Piece> claimed = new ArrayList<>();
+        for (Piece piece : listed(source.together(map.file(file), block))) {
+            // A file that is still absent is left out: creating it takes longer than fetching a block.
+            if (piece.file() == file || map.place(piece.file()) == PresenceMap.HERE) {
+                claim(piece.file(), piece.first(), piece.end(), claimed);
+            }
+        }
+        return startUnowned(claimed);
+    }
+
+    /** Returns the number of blocks. */
+    private int startUnowned(List<Piece> claimed) {
+        if (!claimed.isEmpty()) {
+            start(new Fill(claimed, null));
+        }
+        return Piece.blocks(claimed);
+    }
+
+    /** Returns the parts of the ranges that the map lists. */
+    private List<Piece> listed(List<BlockRange> ranges) {
+        List<Piece> pieces = new ArrayList<>();
+        for (BlockRange range : ranges) {
+            int index = map.indexOf(range.file());
+            int count = index < 0 ? 0 : Math.min(map.blocks(index) - range.first(), range.count());
+            if (count > 0) {
+                pieces.add(new Piece(index, range.first(), count));
+            }
+        }
+        return pieces;
+    }
+
+    /** Starts as many of a batch's requests as it may have in flight. Each has the whole read limit from now on. */
+    private void advance(Batch batch) {
+        while (!batch.requests.isEmpty()
+                && (batch.running < LEAST_REQUESTS
+                        || (batch.running < FAR_FETCH_REQUESTS && latency.isFar() && hasRoom()))) {
+            Need need = new Need(batch.requests.removeFirst());
+            batch.running++;
+            need.answer.thenAccept(available -> {
+                if (!available) {
+                    batch.requests.clear();
+                    batch.done.completeExceptionally(
+                            new IOException("blocks cannot be had: " + describe(need.pieces), need.failure));
+                }
+                // A direct call could overflow the stack, because thousands of needs may be local already.
+                loop.submit(() -> {
+                    batch.running--;
+                    advance(batch);
+                });
+            });
+            process(need);
+        }
+        if (batch.running == 0) {
+            batch.done.complete(null);
+        }
     }
 
     /** Claims the missing blocks of a range, and adds them to {@code claimed}. */
@@ -266,23 +333,23 @@ final class BlockFetcher {
         need.pending = 0;
         need.failure = null;
         need.sharedFillFailed = false;
-        startFills(need.pieces, need);
+        startFills(need);
         if (need.pending == 0) {
             need.answer.complete(true);
         }
     }
 
-    /** Fetches the missing blocks. Without a need this is read-ahead, which stops at {@link #MOST_AHEAD}. */
-    private void startFills(List<Piece> wanted, @Nullable Need need) {
+    /** Fetches the missing blocks of a need, and lets it wait for those that are in flight already. */
+    private void startFills(Need need) {
         List<Piece> claimed = new ArrayList<>();
         int count = 0;
-        for (Piece piece : wanted) {
+        for (Piece piece : need.pieces) {
             int block = piece.first();
             while (block < piece.end()) {
                 int state = map.state(piece.file(), block);
                 if (state == PresenceMap.FILLING) {
-                    Filling running = need == null ? null : fillingOf(piece.file(), block);
-                    if (running != null && need != null) {
+                    Filling running = fillingOf(piece.file(), block);
+                    if (running != null) {
                         need.pending++;
                         running.fill.waiting.add(need);
                     }
@@ -290,8 +357,6 @@ final class BlockFetcher {
                     block = running == null ? block + 1 : running.piece.end();
                 } else if (state != PresenceMap.MISSING) {
                     block++;
-                } else if (need == null && blocksInFlight + count >= MOST_AHEAD) {
-                    block = piece.end();
                 } else {
                     int end = endOfClaim(piece.file(), block, Math.min(piece.end(), block + MOST_BLOCKS - count));
                     if (end > block) { // otherwise the state has just changed, and the loop reads it again
@@ -327,35 +392,35 @@ final class BlockFetcher {
         if (need != null) {
             need.pending++;
             fill.waiting.add(need);
-        } else {
-            statistics.countReadAhead(count);
         }
-        List<BlockRange> ranges = new ArrayList<>(fill.pieces.size());
         for (Piece piece : fill.pieces) {
             fills.computeIfAbsent(piece.file(), key -> new ArrayList<>(1)).add(new Filling(piece, fill));
-            ranges.add(new BlockRange(map.file(piece.file()), piece.first(), piece.count()));
         }
-        blocksInFlight += count;
-        CompletionStage<ByteBuffer> bytes;
-        try {
-            bytes = ranges.size() == 1
-                    ? source.read(ranges.getFirst().file(), ranges.getFirst().first(), count)
-                    : source.read(ranges);
-        } catch (RuntimeException e) {
-            bytes = CompletableFuture.failedFuture(e);
-        }
-        bytes.toCompletableFuture()
+        int others = requestsInFlight++;
+        long began = System.nanoTime();
+        BLOCKS_OF_PROCESS.addAndGet(count);
+        Piece.read(fill.pieces, map, source)
                 .copy()
                 .orTimeout(settings.attemptLimit().toMillis(), TimeUnit.MILLISECONDS)
-                .thenAccept(content -> store(fill, content))
-                .whenComplete((nothing, e) -> {
+                .thenApply(content -> {
+                    long nanos = System.nanoTime() - began;
+                    store(fill, content);
+                    return nanos;
+                })
+                .whenComplete((nanos, e) -> {
+                    BLOCKS_OF_PROCESS.addAndGet(-count);
                     int outcome = e == null ? PresenceMap.READABLE : PresenceMap.MISSING;
                     for (Piece piece : fill.pieces) {
                         for (int block = piece.first(); block < piece.end(); block++) {
                             map.change(piece.file(), block, PresenceMap.FILLING, outcome);
                         }
                     }
-                    loop.submit(() -> onFilled(fill, e));
+                    loop.submit(() -> {
+                        if (e == null) {
+                            measure(nanos, others);
+                        }
+                        onFilled(fill, e);
+                    });
                     evictor.evictIfDue();
                 });
     }
@@ -376,8 +441,16 @@ final class BlockFetcher {
         evictor.countFetched(fill.count);
     }
 
+    private void measure(long nanos, int otherRequests) {
+        boolean wasFar = latency.isFar();
+        latency.record(nanos, otherRequests);
+        if (latency.isFar() != wasFar) {
+            publishWindow();
+        }
+    }
+
     private void onFilled(Fill fill, @Nullable Throwable failure) {
-        blocksInFlight -= fill.count;
+        requestsInFlight--;
         int last = -1;
         for (Piece piece : fill.pieces) {
             if (piece.file() != last) {
@@ -400,6 +473,7 @@ final class BlockFetcher {
                 settle(need);
             }
         }
+        readAhead();
     }
 
     /** Logs the first failure of a series, and the first success after it. */

@@ -86,16 +86,20 @@ final class BlockFiles {
             LockSupport.parkNanos(CREATION_POLL.toNanos());
         }
         Path path = path(file);
-        int outcome = PresenceMap.ABSENT;
+        boolean created = false;
         try {
             Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             user.own(path);
             try (RandomAccessFile sparse = new RandomAccessFile(path.toFile(), "rw")) {
                 sparse.setLength((long) map.blocks(file) * RelationFile.BLOCK);
             }
-            outcome = PresenceMap.HERE;
+            created = true;
         } finally {
-            map.changePlace(file, PresenceMap.CREATING, outcome);
+            if (created) {
+                map.markCreated(file);
+            } else {
+                map.changePlace(file, PresenceMap.CREATING, PresenceMap.ABSENT);
+            }
         }
     }
 }

@@ -74,7 +74,7 @@ final class CacheStatistics {
         evicted.addAndGet(blocks);
     }
 
-    /** Scans the whole map. */
+    /** Scans the touched parts of the map. */
     ReadThroughFigures figures() {
         return figures(count());
     }
@@ -111,14 +111,9 @@ final class CacheStatistics {
         long total = 0;
         for (int file = 0; file < map.files(); file++) {
             total += map.blocks(file);
-            int extent = map.extent(file);
-            for (int block = 0; block < extent; block++) {
-                int state = map.state(file, block);
-                if ((state & PresenceMap.READABLE) != 0 && (state & PresenceMap.CUT) == 0) {
-                    resident++;
-                    dirty += (state & PresenceMap.DIRTY) == 0 ? 0 : 1;
-                }
-            }
+            PresenceMap.Local local = map.local(file);
+            resident += local.resident();
+            dirty += local.dirty();
         }
         long ended = System.nanoTime();
         return new Count(resident, dirty, total, ended, ended - began, activity);

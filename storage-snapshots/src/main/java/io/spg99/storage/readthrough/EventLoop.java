@@ -95,6 +95,7 @@ final class EventLoop {
         } catch (IOException | RuntimeException e) {
             LOG.error("read-through agent failed: pgdata={}", pgdata, e);
         } finally {
+            closed = true;
             closeAll(last);
         }
     }

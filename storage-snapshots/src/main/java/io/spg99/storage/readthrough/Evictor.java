@@ -10,13 +10,18 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +41,9 @@ final class Evictor {
     /** Eviction goes down to 15/16 of the limit, so that it does not have to run for every block. */
     private static final int EVICTION_SHARE = 16;
 
+    /** Changed blocks are compared with the source this many at a time, so that they share a round trip. */
+    private static final int COMPARED_AT_ONCE = 4 * ReadThrough.MOST_BLOCKS;
+
     private final Path pgdata;
     private final Path shared;
     private final PresenceMap map;
@@ -44,6 +52,10 @@ final class Evictor {
     private final long limitBlocks;
     private final Duration attemptLimit;
     private final BooleanSupplier closed;
+    private final RecentReadAhead readAhead;
+
+    /** Whether the last count found the cache at its limit. */
+    private volatile boolean full;
 
     /** True while the background thread runs. */
     private final AtomicBoolean evicting = new AtomicBoolean();
@@ -56,8 +68,11 @@ final class Evictor {
     /** The index of the file at which the next eviction begins. */
     private int hand;
 
+    /** The sizes of the source's files in blocks, once it has been switched. */
+    private ToIntFunction<RelationFile> sourceSizes = file -> 0;
+
     /** The program that punches holes. It is started when it is first needed, and again after it has failed. */
-    private @Nullable HolePunch punch;
+    private volatile @Nullable HolePunch punch;
 
     /** True once the file system has refused to punch a hole. Nothing is evicted from then on. */
     private boolean withoutHoles;
@@ -79,6 +94,7 @@ final class Evictor {
         this.limitBlocks = settings.cacheLimit() / RelationFile.BLOCK;
         this.attemptLimit = settings.attemptLimit();
         this.closed = closed;
+        this.readAhead = new RecentReadAhead(limitBlocks);
     }
 
     /**
@@ -96,11 +112,22 @@ final class Evictor {
                 }
             }
             source.switchTo(newer, end);
+            sourceSizes = sizes;
         }
         // Dirty blocks may be evictable now, so an eviction is due.
         fetchedSinceEviction.set(limitBlocks);
         evictIfDue();
         return true;
+    }
+
+    /** Keeps blocks that a scan is about to read out of the evictions that the limit causes. */
+    void spare(Piece piece) {
+        readAhead.add(piece);
+    }
+
+    /** Whether each block that is fetched now displaces another. */
+    boolean isFull() {
+        return full;
     }
 
     /** Counts blocks towards the next eviction. */
@@ -124,7 +151,8 @@ final class Evictor {
         try {
             fetchedSinceEviction.set(0);
             long excess = statistics.figures().residentBlocks() - (limitBlocks - limitBlocks / EVICTION_SHARE);
-            more = excess <= 0 || evict(excess) > 0;
+            full = excess > 0;
+            more = excess <= 0 || evict(excess, readAhead::of) > 0;
         } catch (IOException e) {
             LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
         } finally {
@@ -137,8 +165,13 @@ final class Evictor {
 
     /** See {@link ReadThrough#evict}. */
     long evict(long blocks) throws IOException {
+        return evict(blocks, file -> new BitSet());
+    }
+
+    /** @param spared returns the clean blocks of a file that must stay */
+    private long evict(long blocks, IntFunction<BitSet> spared) throws IOException {
         synchronized (lock) {
-            if (withoutHoles) {
+            if (withoutHoles || closed.getAsBoolean()) {
                 return 0;
             }
             HolePunch program = punch;
@@ -147,13 +180,16 @@ final class Evictor {
                 program = started.orElseThrow(
                         () -> new IOException("the program that gives disk space back was not built"));
                 punch = program;
+                if (closed.getAsBoolean()) {
+                    stopHolePunch(); // the agent's own call may have come before the program started
+                }
             }
             long done = 0;
             // The hand goes round twice, because the first pass over a used block only clears its mark.
             for (int seen = 0;
                     seen < 2 * map.files() + 1 && done < blocks && !closed.getAsBoolean() && !withoutHoles;
                     seen++) {
-                done += evictFrom(hand, blocks - done, program);
+                done += evictFrom(hand, blocks - done, spared, program);
                 if (done < blocks) {
                     hand = (hand + 1) % Math.max(1, map.files());
                 }
@@ -163,35 +199,43 @@ final class Evictor {
         }
     }
 
-    private long evictFrom(int file, long most, HolePunch program) throws IOException {
+    private long evictFrom(int file, long most, IntFunction<BitSet> spared, HolePunch program) throws IOException {
         if (file >= map.files() || map.place(file) != PresenceMap.HERE) {
             return 0;
         }
         Lsn sourceEnd = source.end();
+        BitSet staying = spared.apply(file);
         int extent = map.extent(file);
+        List<Piece> changed = new ArrayList<>();
+        int waiting = 0;
         long done = 0;
-        int block = 0;
-        while (block < extent && done < most) {
+        int block = map.nextKnown(file, 0, extent);
+        while (block < extent && done < most && !withoutHoles && !closed.getAsBoolean()) {
+            int limit = block + (int) Math.min(extent - block, most - done - waiting);
             int end = block;
-            while (end < extent
-                    && done + end - block < most
+            while (end < limit
+                    && !staying.get(end)
                     && map.change(file, end, PresenceMap.READABLE, PresenceMap.FILLING)) {
                 end++;
             }
             if (end > block) {
-                if (!punchOut(file, block, end, program)) {
-                    return done;
-                }
-                done += end - block;
+                done += punchOut(file, block, end, program) ? end - block : 0;
             } else if (sourceEnd != null && map.state(file, block) == DIRTY_UNUSED && isComparable(file)) {
-                end = endOfDirty(file, block, extent, (int) Math.min(most - done, ReadThrough.MOST_BLOCKS));
-                done += evictChanged(file, block, end, sourceEnd, program);
+                end = endOfDirty(file, block + 1, Math.min(limit, block + ReadThrough.MOST_BLOCKS));
+                changed.add(new Piece(file, block, end - block));
+                waiting += end - block;
             } else {
                 map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
                 map.change(file, end, DIRTY_UNUSED | PresenceMap.USED, DIRTY_UNUSED);
                 end++;
             }
-            block = end;
+            block = map.nextKnown(file, end, extent);
+            boolean last = block == extent || done + waiting >= most;
+            if (sourceEnd != null && waiting > 0 && (last || waiting >= COMPARED_AT_ONCE)) {
+                done += evictChanged(file, changed, sourceEnd, program);
+                changed.clear();
+                waiting = 0;
+            }
         }
         return done;
     }
@@ -204,9 +248,9 @@ final class Evictor {
         return map.file(file).fork() == RelationFile.Fork.MAIN;
     }
 
-    private int endOfDirty(int file, int first, int extent, int most) {
+    private int endOfDirty(int file, int first, int limit) {
         int end = first;
-        while (end < extent && end - first < most && map.state(file, end) == DIRTY_UNUSED) {
+        while (end < limit && map.state(file, end) == DIRTY_UNUSED) {
             end++;
         }
         return end;
@@ -217,35 +261,53 @@ final class Evictor {
      * copies have arrived, so that no PostgreSQL process waits for the source. The claim for a comparison is
      * {@link PresenceMap#CHECKING}, from which a block that differs goes back to being dirty.
      */
-    private long evictChanged(int file, int first, int end, Lsn sourceEnd, HolePunch program) throws IOException {
-        byte[] ours = new byte[RelationFile.BLOCK];
+    private long evictChanged(int file, List<Piece> changed, Lsn sourceEnd, HolePunch program) throws IOException {
+        RelationFile name = map.file(file);
         long done = 0;
-        try (FileChannel channel =
-                FileChannel.open(pgdata.resolve(map.file(file).path()), StandardOpenOption.READ)) {
+        try (FileChannel channel = FileChannel.open(pgdata.resolve(name.path()), StandardOpenOption.READ)) {
             if (channel.size() <= RelationFile.BLOCK) {
                 return 0;
             }
-            Optional<byte[]> theirs = fromSource(file, first, endOfOldEnough(channel, first, end, sourceEnd));
-            if (theirs.isEmpty()) {
-                return 0;
+            int inSource = sourceSizes.applyAsInt(name);
+            List<Piece> candidates = new ArrayList<>();
+            for (Piece piece : changed) {
+                int end = endOfOldEnough(channel, piece.first(), Math.min(piece.end(), inSource), sourceEnd);
+                if (end > piece.first()) {
+                    candidates.add(new Piece(file, piece.first(), end - piece.first()));
+                }
             }
-            int known = first + theirs.get().length / RelationFile.BLOCK;
-            int next = first;
-            while (next < known) {
-                int claimed = next;
-                while (claimed < known && claimIfSame(file, claimed, channel, ours, theirs.get(), first)) {
-                    claimed++;
+            List<List<Piece>> requests = Piece.requests(candidates);
+            List<CompletableFuture<ByteBuffer>> replies = requests.stream()
+                    .map(request -> Piece.read(request, map, source))
+                    .toList();
+            for (int i = 0; i < requests.size(); i++) {
+                Optional<ByteBuffer> theirs = await(requests.get(i), replies.get(i));
+                for (Piece piece : theirs.isPresent() ? requests.get(i) : List.<Piece>of()) {
+                    done += evictSame(piece, channel, theirs.orElseThrow(), program);
                 }
-                if (claimed > next) {
-                    if (!punchOut(file, next, claimed, program)) {
-                        return done;
-                    }
-                    done += claimed - next;
-                }
-                next = claimed + 1;
             }
         } catch (NoSuchFileException e) {
-            LOG.debug("file was removed meanwhile: file={}", map.file(file), e);
+            LOG.debug("file was removed meanwhile: file={}", name, e);
+        }
+        return done;
+    }
+
+    /** Takes the source's copy of the piece from {@code reply}, and evicts the blocks that are the same locally. */
+    private long evictSame(Piece piece, FileChannel channel, ByteBuffer reply, HolePunch program) throws IOException {
+        byte[] ours = new byte[RelationFile.BLOCK];
+        byte[] theirs = new byte[piece.count() * RelationFile.BLOCK];
+        reply.get(theirs);
+        long done = 0;
+        int next = piece.first();
+        while (next < piece.end() && !withoutHoles) {
+            int claimed = next;
+            while (claimed < piece.end() && claimIfSame(piece.file(), claimed, channel, ours, theirs, piece.first())) {
+                claimed++;
+            }
+            if (claimed > next && punchOut(piece.file(), next, claimed, program)) {
+                done += claimed - next;
+            }
+            next = claimed + 1;
         }
         return done;
     }
@@ -280,18 +342,13 @@ final class Evictor {
         return outcome == PresenceMap.FILLING;
     }
 
-    /** Returns empty if the source does not have all of the blocks, because the file has grown since. */
-    private Optional<byte[]> fromSource(int file, int first, int end) throws IOException {
-        if (end == first) {
-            return Optional.empty();
-        }
+    /** Returns empty if the source did not deliver the blocks. */
+    private Optional<ByteBuffer> await(List<Piece> request, CompletableFuture<ByteBuffer> reply) throws IOException {
+        int file = request.getFirst().file();
+        int first = request.getFirst().first();
         try {
-            ByteBuffer bytes = source.read(map.file(file), first, end - first)
-                    .toCompletableFuture()
-                    .get(attemptLimit.toMillis(), TimeUnit.MILLISECONDS);
-            byte[] blocks = new byte[bytes.remaining()];
-            bytes.get(blocks);
-            return blocks.length == (end - first) * RelationFile.BLOCK ? Optional.of(blocks) : Optional.empty();
+            return Optional.of(reply.get(attemptLimit.toMillis(), TimeUnit.MILLISECONDS))
+                    .filter(bytes -> bytes.remaining() == Piece.blocks(request) * RelationFile.BLOCK);
         } catch (ExecutionException e) {
             LOG.debug("changed blocks are not in the source: file={} first={}", map.file(file), first, e);
             return Optional.empty();

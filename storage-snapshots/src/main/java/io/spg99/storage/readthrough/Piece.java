@@ -1,6 +1,9 @@
 package io.spg99.storage.readthrough;
 
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Consecutive blocks of one file.
@@ -12,6 +15,40 @@ record Piece(int file, int first, int count) {
     /** Returns the number of blocks in all of the pieces. */
     static int blocks(List<Piece> pieces) {
         return pieces.stream().mapToInt(Piece::count).sum();
+    }
+
+    /** Divides pieces, in their order, into requests of {@link ReadThrough#MOST_BLOCKS}. The last may be smaller. */
+    static List<List<Piece>> requests(List<Piece> pieces) {
+        List<List<Piece>> requests = new ArrayList<>();
+        int room = 0;
+        for (Piece piece : pieces) {
+            int first = piece.first();
+            while (first < piece.end()) {
+                if (room == 0) {
+                    requests.add(new ArrayList<>());
+                    room = ReadThrough.MOST_BLOCKS;
+                }
+                int count = Math.min(room, piece.end() - first);
+                requests.getLast().add(new Piece(piece.file(), first, count));
+                first += count;
+                room -= count;
+            }
+        }
+        return requests;
+    }
+
+    /** Sends one request to the source. Every failure is reported through the result. */
+    static CompletableFuture<ByteBuffer> read(List<Piece> request, PresenceMap map, BlockSource source) {
+        List<BlockRange> ranges = request.stream()
+                .map(piece -> new BlockRange(map.file(piece.file()), piece.first(), piece.count()))
+                .toList();
+        BlockRange first = ranges.getFirst();
+        try {
+            return (ranges.size() == 1 ? source.read(first.file(), first.first(), first.count()) : source.read(ranges))
+                    .toCompletableFuture();
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     int end() {

@@ -25,9 +25,10 @@ import java.util.SortedMap;
  * mapped, and change by compare-and-swap. docs/internals/read-through.md describes it; spg99_readthrough.c is the other user.
  *
  * <pre>
- * header   magic 8 bytes "SPG99RT2", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,
- *          offsets of slots, index and pages u64 each
- * entry    database u32, relation u32, fork and segment u32, blocks u32, place u32, evictions u32, offset of its states u64
+ * header   magic 8 bytes "SPG99RT3", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,
+ *          offsets of slots, index and pages u64 each, read-ahead window u32, far u32
+ * entry    database u32, relation u32, fork and segment u32, blocks u32, place u32, evictions u32,
+ *          offset of its states u32, touched u32
  * …        sorted by the first three; then room for more, in the order in which processes add them
  * states   per listed file, from a multiple of 4 on: 4 bits per block, the lowest bits first, to a multiple of 8 blocks
  * slots    per entry 16 u32: which page has the states of its blocks from that number times 8192 on
@@ -35,7 +36,9 @@ import java.util.SortedMap;
  * pages    of states, taken by processes for blocks that they write and that have none yet
  * </pre>
  *
- * Little endian. What is listed is written before anybody else maps the file; what comes after the states is a hole then.
+ * Little endian. The listed entries are written before anybody else maps the file, and most of the rest is a hole then.
+ * Bit n of <em>touched</em> is set before the first change of a state of the 8192 blocks from n times 8192 on. The agent
+ * reads no other states, so its scans cost what was touched, whatever the size of the database.
  */
 final class PresenceMap {
 
@@ -61,7 +64,7 @@ final class PresenceMap {
     static final int HERE = 2;
     static final int GONE = 3;
 
-    private static final long MAGIC = ByteBuffer.wrap("SPG99RT2".getBytes(StandardCharsets.US_ASCII))
+    private static final long MAGIC = ByteBuffer.wrap("SPG99RT3".getBytes(StandardCharsets.US_ASCII))
             .order(ByteOrder.LITTLE_ENDIAN)
             .getLong();
 
@@ -73,7 +76,7 @@ final class PresenceMap {
     /** PostgreSQL's RELSEG_SIZE: no file of a relation has more blocks. */
     static final int SEGMENT_BLOCKS = 131072;
 
-    private static final int HEADER = 72;
+    private static final int HEADER = 80;
     private static final int LENGTH_OFFSET = 8;
     private static final int FILES_OFFSET = 16;
     private static final int LIMIT_OFFSET = 20;
@@ -85,12 +88,15 @@ final class PresenceMap {
     private static final int SLOTS_OFFSET = 48;
     private static final int INDEX_OFFSET = 56;
     private static final int PAGES_BEGIN_OFFSET = 64;
+    private static final int WINDOW_OFFSET = 72;
+    private static final int FAR_OFFSET = 76;
 
     private static final int ENTRY = 32;
     private static final int BLOCKS_OFFSET = 12;
     private static final int PLACE_OFFSET = 16;
     private static final int EVICTIONS_OFFSET = 20;
     private static final int STATES_OFFSET = 24;
+    private static final int TOUCHED_OFFSET = 28;
 
     private static final int STATE_BITS = 4;
     private static final int PER_WORD = Integer.SIZE / STATE_BITS;
@@ -98,6 +104,12 @@ final class PresenceMap {
     private static final int PAGE_BYTES = 4096;
     private static final int PAGE_BLOCKS = PAGE_BYTES * 2;
     private static final int PAGES_OF_FILE = SEGMENT_BLOCKS / PAGE_BLOCKS;
+
+    /** States are written at the creation up to this length, which covers 4 GB. That is faster than a fault per page. */
+    private static final int WRITTEN_STATES = 256 << 10;
+
+    /** The lowest bit of each state in a word. */
+    private static final int EACH_STATE = 0x1111_1111;
 
     /** Of a block that has no place for one: it was never written, or there was no page left. */
     private static final int NO_STATE = READABLE | CUT;
@@ -163,22 +175,16 @@ final class PresenceMap {
                 head.putInt(entry + 4, file.relation());
                 head.putInt(entry + 8, file.forkSegment());
                 head.putInt(entry + BLOCKS_OFFSET, size.getValue());
-                head.putLong(entry + STATES_OFFSET, states);
+                head.putInt(entry + STATES_OFFSET, states);
                 entry += ENTRY;
                 states += statesLength(size.getValue());
             }
             // Not through the mapping: a page of it that is touched first, in a hole, is read ahead of as in any file.
             write(channel, head, 0);
-            write(channel, littleEndian(states - firstState), firstState);
+            write(channel, littleEndian(Math.min(states - firstState, WRITTEN_STATES)), firstState);
             MappedByteBuffer bytes = channel.map(FileChannel.MapMode.READ_WRITE, 0, length);
             bytes.order(ByteOrder.LITTLE_ENDIAN);
-            PresenceMap map = new PresenceMap(bytes);
-            for (int file = 0; file < map.listed; file++) {
-                for (int block = map.blocks(file); block < packed(map.blocks(file)); block++) {
-                    map.change(file, block, MISSING, NO_STATE);
-                }
-            }
-            return map;
+            return new PresenceMap(bytes);
         }
     }
 
@@ -255,7 +261,7 @@ final class PresenceMap {
     int extent(int index) {
         int listedBlocks = packed(blocks(index));
         for (int slot = PAGES_OF_FILE - 1; slot >= 0; slot--) {
-            int page = page(index, slot);
+            int page = isTouched(index, slot * PAGE_BLOCKS) ? page(index, slot) : 0;
             int inPage = page == 0 ? 0 : extentInPage(page);
             if (inPage > 0) {
                 return Math.max(listedBlocks, slot * PAGE_BLOCKS + inPage);
@@ -313,18 +319,108 @@ final class PresenceMap {
         return WORD.compareAndSet(bytes, entry(index) + PLACE_OFFSET, from, to);
     }
 
+    /**
+     * Publishes a file whose place the caller has changed to {@link #CREATING}. The rest of its last word of states is
+     * beyond the snapshot, and is never fetched.
+     */
+    void markCreated(int index) {
+        for (int block = blocks(index); block < packed(blocks(index)); block++) {
+            change(index, block, MISSING, NO_STATE);
+        }
+        changePlace(index, CREATING, HERE);
+    }
+
+    /** Tells PostgreSQL's processes how many blocks a scan may ask for ahead, and whether the source is far. */
+    void setReadAhead(int window, boolean far) {
+        WORD.setVolatile(bytes, WINDOW_OFFSET, window);
+        WORD.setVolatile(bytes, FAR_OFFSET, far ? 1 : 0);
+    }
+
     /** To be called before blocks are punched out, after they were claimed. */
     void countEviction(int index) {
         WORD.getAndAdd(bytes, entry(index) + EVICTIONS_OFFSET, 1);
     }
 
     int state(int index, int block) {
+        return (states(index, block) >>> shift(block)) & 15;
+    }
+
+    /** Returns the word that has the block's state. */
+    private int states(int index, int block) {
+        if (!isTouched(index, block)) {
+            return block < packed(blocks(index)) ? MISSING : (int) ALL_WITHOUT_STATE;
+        }
         int word = word(index, block);
-        return word < 0 ? NO_STATE : ((int) WORD.getVolatile(bytes, word) >>> shift(block)) & 15;
+        return word < 0 ? (int) ALL_WITHOUT_STATE : (int) WORD.getVolatile(bytes, word);
+    }
+
+    private boolean isTouched(int index, int block) {
+        return ((int) WORD.getVolatile(bytes, entry(index) + TOUCHED_OFFSET) & (1 << (block / PAGE_BLOCKS))) != 0;
+    }
+
+    /** Does for a listed block what must precede the first change of a state in its page. */
+    private void touch(int index, int block) {
+        int first = block - block % PAGE_BLOCKS;
+        int start = word(index, first);
+        int length = statesLength(Math.min(PAGE_BLOCKS, blocks(index) - first));
+        if (start + length > entry(listed + room) + WRITTEN_STATES) {
+            // This reads only these pages of the hole. A fault would read ahead, and Java has no MADV_RANDOM.
+            bytes.slice(start, length).load();
+        }
+        WORD.getAndBitwiseOr(bytes, entry(index) + TOUCHED_OFFSET, 1 << (block / PAGE_BLOCKS));
+    }
+
+    /**
+     * Returns the first block from {@code from} on that is touched and not missing, or {@code end} if there is none
+     * before that. Every scan moves by this method.
+     */
+    int nextKnown(int index, int from, int end) {
+        int block = from;
+        while (block < end) {
+            if (!isTouched(index, block)) {
+                block += PAGE_BLOCKS - block % PAGE_BLOCKS;
+                continue;
+            }
+            int rest = states(index, block) >>> shift(block);
+            if (rest != 0) {
+                return Math.min(end, block + Integer.numberOfTrailingZeros(rest) / STATE_BITS);
+            }
+            block += PER_WORD - block % PER_WORD;
+        }
+        return end;
+    }
+
+    /** The blocks of a file that take disk space, and those of them that are newer than the source. */
+    record Local(int resident, int dirty) {}
+
+    Local local(int index) {
+        int resident = 0;
+        int dirty = 0;
+        int extent = extent(index);
+        for (int block = nextKnown(index, 0, extent);
+                block < extent;
+                block = nextKnown(index, block + PER_WORD - block % PER_WORD, extent)) {
+            int states = states(index, block);
+            int here = flags(states, READABLE) & ~flags(states, CUT);
+            resident += Integer.bitCount(here);
+            dirty += Integer.bitCount(here & flags(states, DIRTY));
+        }
+        return new Local(resident, dirty);
+    }
+
+    /** Moves one flag of each state in a word to that state's lowest bit, and clears the other bits. */
+    private static int flags(int states, int flag) {
+        return (states >>> Integer.numberOfTrailingZeros(flag)) & EACH_STATE;
     }
 
     /** @return false if the state is not {@code from} */
     boolean change(int index, int block, int from, int to) {
+        if (!isTouched(index, block)) {
+            if (from != MISSING || block >= packed(blocks(index))) {
+                return false;
+            }
+            touch(index, block);
+        }
         int word = word(index, block);
         int shift = shift(block);
         while (word >= 0) {
@@ -346,7 +442,9 @@ final class PresenceMap {
 
     /** Records that a file is in the data directory, and gives those of the blocks that are missing a new state. */
     void markPresent(int index, int first, int count, int state) {
-        changePlace(index, ABSENT, HERE);
+        if (changePlace(index, ABSENT, CREATING)) {
+            markCreated(index);
+        }
         for (int block = first; block < first + count; block++) {
             change(index, block, MISSING, state);
         }
@@ -356,7 +454,7 @@ final class PresenceMap {
     void releaseAgentClaims() {
         for (int file = 0; file < files(); file++) {
             int extent = extent(file);
-            for (int block = 0; block < extent; block++) {
+            for (int block = nextKnown(file, 0, extent); block < extent; block = nextKnown(file, block + 1, extent)) {
                 change(file, block, FILLING, MISSING);
                 change(file, block, CHECKING, DIRTY_UNUSED);
             }
@@ -381,9 +479,9 @@ final class PresenceMap {
         if (index < 0 || place(index) != HERE) {
             return Optional.empty();
         }
-        BitSet changed = new BitSet(blocks(index));
-        for (int block = 0; block < blocks(index); block++) {
-            changed.set(block, isChanged(state(index, block)));
+        BitSet changed = new BitSet();
+        for (int block = nextChanged(index, 0); block < blocks(index); block = nextChanged(index, block + 1)) {
+            changed.set(block);
         }
         return Optional.of(changed);
     }
@@ -394,16 +492,24 @@ final class PresenceMap {
 
     /** Whether a listed block of the file may differ from the source. */
     boolean hasChangedBlocks(int file) {
-        for (int block = 0; block < blocks(file); block++) {
-            if (isChanged(state(file, block))) {
-                return true;
-            }
+        return nextChanged(file, 0) < blocks(file);
+    }
+
+    /** Returns the number of listed blocks if none from {@code from} on is changed. */
+    private int nextChanged(int file, int from) {
+        int end = blocks(file);
+        int block = nextKnown(file, from, end);
+        while (block < end && !isChanged(state(file, block))) {
+            block = nextKnown(file, block + 1, end);
         }
-        return false;
+        return block;
     }
 
     /** Whether a block from {@code first} on is missing or may be evicted, so that the source must have it. */
     boolean needsSourceFrom(int file, int first) {
+        if (place(file) != HERE) {
+            return first < blocks(file); // its last word of states is not padded yet
+        }
         int extent = extent(file);
         for (int block = first; block < extent; block++) {
             if (!isChanged(state(file, block))) {
@@ -429,7 +535,7 @@ final class PresenceMap {
     private int addUsed(int file, int most, List<BlockRange> ranges) {
         int left = most;
         int blocks = extent(file);
-        int first = 0;
+        int first = nextKnown(file, 0, blocks);
         while (first < blocks && left > 0) {
             int end = first;
             while (end < blocks && end - first < left && isUsed(state(file, end))) {
@@ -439,7 +545,7 @@ final class PresenceMap {
                 ranges.add(new BlockRange(file(file), first, end - first));
                 left -= end - first;
             }
-            first = end + 1;
+            first = nextKnown(file, end + 1, blocks);
         }
         return left;
     }
@@ -456,7 +562,7 @@ final class PresenceMap {
     /** Negative if the block has no state. */
     private int word(int index, int block) {
         if (block < packed(blocks(index))) {
-            return (int) bytes.getLong(entry(index) + STATES_OFFSET) + block / PER_WORD * Integer.BYTES;
+            return bytes.getInt(entry(index) + STATES_OFFSET) + block / PER_WORD * Integer.BYTES;
         }
         int page = page(index, block / PAGE_BLOCKS);
         return page == 0 ? -1 : pages + (page - 1) * PAGE_BYTES + block % PAGE_BLOCKS / PER_WORD * Integer.BYTES;

@@ -278,7 +278,7 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Fetches those of the blocks that are missing, in this order and a few at a time. Files that are not listed and
+     * Fetches those of the blocks that are missing, in this order and some at a time. Files that are not listed and
      * blocks beyond the end of a file are skipped.
      *
      * @return completes when all blocks are local; fails, and fetches no more, when one could not be fetched in time
@@ -305,7 +305,7 @@ public final class ReadThrough implements AutoCloseable {
         return map.used(most);
     }
 
-    /** Scans the states of all blocks, which takes some milliseconds for each gigabyte of the database. */
+    /** Counts the local blocks. The cost follows the parts of the database that have been touched. */
     public ReadThroughFigures figures() {
         return statistics.figures();
     }

@@ -62,7 +62,7 @@ class ReadThroughTest {
     private ReadThroughLibrary library;
     private ReadThrough agent;
 
-    private static synchronized Path program() throws IOException {
+    static synchronized Path program() throws IOException {
         Path compiled = program;
         if (compiled == null) {
             compiled = FileCalls.compile(TestServers.shared().directory("file-calls"));

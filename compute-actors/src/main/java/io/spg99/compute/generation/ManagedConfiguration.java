@@ -65,7 +65,7 @@ final class ManagedConfiguration {
         HOLDS
     }
 
-    /** For all of it: a stop waits for this. */
+    /** The limit of each statement of a handoff's last commit, and of the query for running transactions. */
     private static final int SETTLE_LIMIT_MILLIS = 2000;
 
     private static final String RUNNING =
@@ -118,7 +118,7 @@ final class ManagedConfiguration {
         return running;
     }
 
-    /** To the tenant's database; what takes longer than a stop may wait fails. */
+    /** Connects to the tenant's database, with time limits that suit a handoff, in which clients wait. */
     static Connection connectToSettle(GenerationSpec spec, Path socket) throws SQLException {
         Connection connection = AgentSession.open(socket, spec.databaseName(), "-c lock_timeout=100");
         connection.setNetworkTimeout(Runnable::run, SETTLE_LIMIT_MILLIS);

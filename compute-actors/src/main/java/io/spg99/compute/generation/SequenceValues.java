@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -24,6 +25,12 @@ final class SequenceValues {
     private static final int BATCH = 250;
 
     private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+    /** The errors for a sequence, a schema and an owner that no longer has the name under which it was listed. */
+    private static final Set<String> NAME_IS_GONE = Set.of("42P01", "3F000", "42704");
+
+    /** How often a page is listed, if a session that is still ending drops or renames its sequences. */
+    private static final int LISTINGS = 5;
 
     /**
      * Names are qualified, because the search path has none of the tenant's schemas. A sequence that a prepared
@@ -63,15 +70,29 @@ final class SequenceValues {
 
     /** @param progress is called after each part of the work */
     void write(Runnable progress) throws SQLException {
-        List<Sequence> page = listAfter(0);
-        while (!page.isEmpty()) {
+        List<Sequence> page = writePageAfter(0, progress);
+        while (page.size() == PAGE) {
+            page = writePageAfter(page.getLast().oid(), progress);
+        }
+    }
+
+    /** Returns the sequences of the page. */
+    private List<Sequence> writePageAfter(long oid, Runnable progress) throws SQLException {
+        for (int listing = 1; ; listing++) {
+            List<Sequence> page = listAfter(oid);
             List<Sequence> used = page.stream().filter(this::mayHaveBeenUsed).toList();
-            for (int from = 0; from < used.size(); from += BATCH) {
-                write(used.subList(from, Math.min(used.size(), from + BATCH)));
+            try {
+                for (int from = 0; from < used.size(); from += BATCH) {
+                    write(used.subList(from, Math.min(used.size(), from + BATCH)));
+                    progress.run();
+                }
                 progress.run();
+                return page;
+            } catch (SQLException e) {
+                if (listing == LISTINGS || !NAME_IS_GONE.contains(String.valueOf(e.getSQLState()))) {
+                    throw e;
+                }
             }
-            progress.run();
-            page = page.size() < PAGE ? List.of() : listAfter(page.getLast().oid());
         }
     }
 

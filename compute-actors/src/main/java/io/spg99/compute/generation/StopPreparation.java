@@ -12,10 +12,14 @@ final class StopPreparation {
     /** The limit of each statement. The whole may take longer, as long as it makes progress. */
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(5);
 
-    /** The shutdown would end these sessions anyway. Until then their transactions could keep sequences locked. */
+    /**
+     * Ends all sessions but the agent's. The shutdown would end them anyway, and until then they could use, lock or drop
+     * sequences.
+     */
     private static final String END_CLIENTS = """
             SELECT pg_terminate_backend(pid, %d) FROM pg_stat_activity
-            WHERE backend_type = 'client backend' AND usename IS DISTINCT FROM current_user""";
+            WHERE backend_type = 'client backend'
+                AND (usename, application_name) IS DISTINCT FROM (current_user, current_setting('application_name'))""";
 
     /** The wait for each session that is still there after all were told to end. It could still drop a sequence. */
     private static final int CLIENT_END_MILLIS = 500;

@@ -204,7 +204,7 @@ class RedoWorkerTest {
         } catch (TestAbortedException e) {
             throw e;
         } catch (AssertionError | Exception e) {
-            throw new AssertionError("seed=" + seed, e);
+            throw new AssertionError("seed=" + seed + ": " + e, e);
         }
     }
 

@@ -60,7 +60,7 @@ class ArchitectureTest {
                     "storage-clients",
                     "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver",
                     "postgres-runtime"),
-            new MavenModule("storage-snapshots", "storage.snapshot storage.readthrough", STORAGE),
+            new MavenModule("storage-snapshots", "storage.snapshot storage.readthrough storage.pages", STORAGE),
             new MavenModule("storage-nodes", "nodes..", STORAGE + " pg-wire"),
             new MavenModule("compute-actors", "compute..", STORAGE),
             new MavenModule("pg-wire", "gateway.wire", ""),

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.snapshot.CheckedZstd;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.BlockRange;

@@ -3,6 +3,7 @@ package io.spg99.compute.image;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayOutputStream;

@@ -14,6 +14,7 @@ import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.wal.Lsn;

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import com.github.luben.zstd.Zstd;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;

@@ -78,7 +78,7 @@ public final class SnapshotStore {
     }
 
     /** Names of all manifests, oldest first. */
-    List<String> names() throws IOException {
+    public List<String> names() throws IOException {
         String prefix = manifests();
         return objects.list(prefix).stream()
                 .map(key -> key.substring(prefix.length()))
@@ -95,7 +95,7 @@ public final class SnapshotStore {
     }
 
     /** @throws CorruptSnapshotException if neither the manifest nor its copy is what was written */
-    Manifest read(String name) throws IOException {
+    public Manifest read(String name) throws IOException {
         try {
             return read(manifests() + name, name);
         } catch (CorruptSnapshotException damaged) {
@@ -198,11 +198,11 @@ public final class SnapshotStore {
         objects.putIfAbsent(layerKey(layer.name()), content);
     }
 
-    static String name(Manifest manifest) {
+    public static String name(Manifest manifest) {
         return "%016X-%08X".formatted(manifest.end().value(), manifest.generation());
     }
 
-    String manifests() {
+    public String manifests() {
         return "timelines/" + timeline + "/snapshots/";
     }
 

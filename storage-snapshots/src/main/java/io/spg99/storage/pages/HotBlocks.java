@@ -1,8 +1,9 @@
-package io.spg99.compute.image;
+package io.spg99.storage.pages;
 
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
  * is a range: file, first block, number of blocks. The ranges read during the start come first, then an empty line,
  * then all ranges. The list is only a hint, and may be out of date when it is used.
  */
-final class HotBlocks {
+public final class HotBlocks {
 
     /** 100,000 ranges, some 3 MB. */
     private static final int MOST_BYTES = 4 << 20;
@@ -34,33 +35,41 @@ final class HotBlocks {
      * @param atStart read by a start and its first connections
      * @param hot     read, and still there
      */
-    record Remembered(List<BlockRange> atStart, List<BlockRange> hot) {
+    public record Remembered(List<BlockRange> atStart, List<BlockRange> hot) {
 
-        static final Remembered NOTHING = new Remembered(List.of(), List.of());
+        public static final Remembered NOTHING = new Remembered(List.of(), List.of());
 
-        Remembered {
+        public Remembered {
             atStart = List.copyOf(atStart);
             hot = List.copyOf(hot);
         }
     }
 
-    HotBlocks(ObjectStore objects, TimelineId timeline) {
+    public HotBlocks(ObjectStore objects, TimelineId timeline) {
         this.objects = objects;
         this.prefix = "timelines/" + timeline + "/hot/";
     }
 
-    /** What was remembered last. Blocks. */
-    Remembered newest() throws IOException {
+    /** Reads the newest list. Blocks. */
+    public Remembered newest() throws IOException {
+        Optional<String> key = newestKey();
+        return key.isPresent() ? read(key.get()) : Remembered.NOTHING;
+    }
+
+    /** Returns the key of the newest list, if there is one. Blocks. */
+    public Optional<String> newestKey() throws IOException {
         List<String> keys = objects.list(prefix);
-        if (keys.isEmpty()) {
-            return Remembered.NOTHING;
-        }
-        try (CheckedZstd.Content in = CheckedZstd.open(objects.open(keys.getLast()))) {
+        return keys.isEmpty() ? Optional.empty() : Optional.of(keys.getLast());
+    }
+
+    /** Reads the list with this key. Blocks. */
+    public Remembered read(String key) throws IOException {
+        try (CheckedZstd.Content in = CheckedZstd.open(objects.open(key))) {
             String text = new String(in.readNBytes(MOST_BYTES), StandardCharsets.US_ASCII);
             in.finish();
             return parse(text);
         } catch (IOException e) {
-            throw new IOException("object=" + keys.getLast() + " " + e.getMessage(), e);
+            throw new IOException("object=" + key + " " + e.getMessage(), e);
         }
     }
 
@@ -69,7 +78,7 @@ final class HotBlocks {
      *
      * @param number of those of this generation
      */
-    void remember(int generation, int number, Remembered remembered) throws IOException {
+    public void remember(int generation, int number, Remembered remembered) throws IOException {
         List<String> before = objects.list(prefix);
         String key = prefix + "%08X-%08X".formatted(generation, number);
         byte[] content = format(remembered).getBytes(StandardCharsets.US_ASCII);

@@ -1,4 +1,4 @@
-package io.spg99.compute.image;
+package io.spg99.storage.snapshot;
 
 import com.github.luben.zstd.ZstdInputStream;
 import com.github.luben.zstd.ZstdOutputStream;
@@ -12,7 +12,7 @@ import java.io.OutputStream;
  * Objects that are one zstd frame with a checksum of its content (XXH64, of which 32 bits are stored). Those that were written by
  * commit 5a1d9dc have none: they open, and whoever reads one can tell.
  */
-final class CheckedZstd {
+public final class CheckedZstd {
 
     /** Of a frame's header: a magic number of four bytes, and the descriptor that says whether there is a checksum. */
     private static final int DESCRIPTOR = 4;
@@ -21,12 +21,12 @@ final class CheckedZstd {
 
     private CheckedZstd() {}
 
-    static OutputStream compress(OutputStream to) throws IOException {
+    public static OutputStream compress(OutputStream to) throws IOException {
         return new ZstdOutputStream(to).setChecksum(true);
     }
 
     /** The content of one object. What was read of it may be used once {@link #finish} has returned. */
-    static final class Content extends FilterInputStream {
+    public static final class Content extends FilterInputStream {
 
         private final boolean checked;
 
@@ -36,17 +36,17 @@ final class CheckedZstd {
         }
 
         /** Whether the object has a checksum. */
-        boolean isChecked() {
+        public boolean isChecked() {
             return checked;
         }
 
         /** Reads what is left: the checksum comes last. @throws IOException if the content is not what was written */
-        void finish() throws IOException {
+        public void finish() throws IOException {
             in.transferTo(OutputStream.nullOutputStream());
         }
     }
 
-    static Content open(InputStream object) throws IOException {
+    public static Content open(InputStream object) throws IOException {
         BufferedInputStream buffered = new BufferedInputStream(object);
         buffered.mark(DESCRIPTOR + 1);
         byte[] head = buffered.readNBytes(DESCRIPTOR + 1);

@@ -1,0 +1,50 @@
+package io.spg99.storage.pages;
+
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Where the computes of one node read snapshots from. Any thread may call it. */
+public interface PageSource {
+
+    /**
+     * The snapshot that a generation starts from.
+     *
+     * @param objects     for all of the generation's reads and writes of its timeline
+     * @param snapshot    empty if the timeline has none yet
+     * @param prewarmList the key of the newest prewarm list, if that is known without a listing
+     */
+    record Start(ObjectStore objects, Optional<Manifest> snapshot, Optional<String> prewarmList) {}
+
+    /** Finds the newest snapshot. Blocks. */
+    Start start(TimelineId timeline, int generation) throws IOException;
+
+    /** Returns the store through which a timeline's objects are read. */
+    ObjectStore objects(TimelineId timeline);
+
+    /** Whether a read may take a network round trip, so that many should be in flight. */
+    boolean isRemote();
+
+    /** Reads a store that is as near as a cache would be. */
+    static PageSource local(ObjectStore objects) {
+        return new PageSource() {
+            @Override
+            public Start start(TimelineId timeline, int generation) throws IOException {
+                return new Start(objects, new SnapshotStore(objects, timeline).newest(), Optional.empty());
+            }
+
+            @Override
+            public ObjectStore objects(TimelineId timeline) {
+                return objects;
+            }
+
+            @Override
+            public boolean isRemote() {
+                return false;
+            }
+        };
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * How a compute reads a timeline's objects when object storage is far away: from the page service of a Pageserver, or
+ * else from the bucket. See docs/internals/page-service.md.
+ */
+@NullMarked
+package io.spg99.storage.pages;
+
+import org.jspecify.annotations.NullMarked;

@@ -7,6 +7,7 @@ import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -27,6 +28,7 @@ public final class SnapshotFiles implements StartFiles {
     private final ObjectStore objects;
     private final OsUser user;
     private final Optional<ReadThroughCaches> caches;
+    private final IndexCache indexes = new IndexCache();
 
     /** Of base images, which never change. */
     private final Map<String, DataDirectory.Content> contents = new ConcurrentHashMap<>();
@@ -56,7 +58,7 @@ public final class SnapshotFiles implements StartFiles {
 
     @Override
     public Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) throws IOException {
-        SnapshotStore store = new SnapshotStore(objects, base.timeline());
+        SnapshotStore store = new SnapshotStore(objects, base.timeline(), indexes);
         Optional<Manifest> newest = store.newest();
         if (newest.isPresent() && !isOf(newest.get(), image, base)) {
             throw new IOException("snapshot is not one of this timeline: timeline=" + base.timeline() + " snapshot="

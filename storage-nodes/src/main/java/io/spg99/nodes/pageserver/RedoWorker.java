@@ -18,6 +18,7 @@ import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
 import io.spg99.storage.snapshot.SnapshotBuilder;
@@ -77,6 +78,7 @@ public final class RedoWorker implements SnapshotMaker {
     private final PageserverSettings settings;
     private final Clock clock;
     private final SecureRandom random = new SecureRandom();
+    private final IndexCache indexes = new IndexCache();
 
     /** Of timelines whose last run did not end in time: for the next one. */
     private final Map<TimelineId, Duration> deadlines = new ConcurrentHashMap<>();
@@ -132,7 +134,7 @@ public final class RedoWorker implements SnapshotMaker {
 
     @Override
     public Result advance(RedoJob job) throws IOException {
-        SnapshotStore store = new SnapshotStore(objects, job.base().timeline());
+        SnapshotStore store = new SnapshotStore(objects, job.base().timeline(), indexes);
         return new Result(newest(job, store), store.storedBytes());
     }
 

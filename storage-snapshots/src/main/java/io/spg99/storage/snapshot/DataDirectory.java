@@ -32,7 +32,7 @@ public final class DataDirectory {
 
     private static final String VERSION_FILE = "PG_VERSION";
 
-    private static final String CONTROL = "global/pg_control";
+    static final String CONTROL = "global/pg_control";
 
     /** Temporary relations and sort files; what PostgreSQL itself removes when it begins to recover. */
     private static final Pattern TRANSIENT =
@@ -138,11 +138,10 @@ public final class DataDirectory {
     public void hydrate(SnapshotReader snapshot, Content present, OsUser user) throws IOException {
         Manifest manifest = snapshot.manifest();
         makeSameNames(manifest, present, user);
-        for (SnapshotFile file : manifest.files()) {
-            if (!file.isInImage(present.files().get(file.path()))) {
-                write(snapshot, file, user);
-            }
-        }
+        List<SnapshotFile> differing = manifest.files().stream()
+                .filter(file -> !file.isInImage(present.files().get(file.path())))
+                .toList();
+        write(snapshot, differing, user);
     }
 
     /** Removes files and directories that the snapshot does not have, and makes the directories that it has. */
@@ -177,15 +176,30 @@ public final class DataDirectory {
 
     /** Writes a snapshot's control file, before everything else. */
     public void writeControl(SnapshotReader snapshot, OsUser user) throws IOException {
-        for (SnapshotFile file : snapshot.manifest().files()) {
-            if (file.path().equals(CONTROL)) {
-                write(snapshot, file, user);
-            }
-        }
+        SoftBasebackup.readAhead(snapshot);
+        write(snapshot, snapshot.manifest().file(CONTROL).stream().toList(), user);
     }
 
-    /** Writes one file of a snapshot; the directory it is in must be there. */
-    void write(SnapshotReader snapshot, SnapshotFile file, OsUser user) throws IOException {
+    /** Writes files of a snapshot, whose blocks it fetches together. Their directories must exist. */
+    void write(SnapshotReader snapshot, List<SnapshotFile> files, OsUser user) throws IOException {
+        List<FilePart> missing = new ArrayList<>();
+        for (SnapshotFile file : files) {
+            // A new file is all zeros, and one that exists is the base image's.
+            int there = allocate(file, user) ? SnapshotFile.ZEROS : SnapshotFile.IMAGE;
+            int from = 0;
+            for (SnapshotFile.Run run : file.runs()) {
+                if (run.isIn(there)) {
+                    missing.add(new FilePart(file, from, run.first() - from));
+                    from = run.end();
+                }
+            }
+            missing.add(new FilePart(file, from, file.blocks() - from));
+        }
+        snapshot.read(missing, this::write);
+    }
+
+    /** Gives a file its size, and returns whether it had to be created. */
+    private boolean allocate(SnapshotFile file, OsUser user) throws IOException {
         Path path = root.resolve(file.path());
         boolean created = !Files.exists(path, LinkOption.NOFOLLOW_LINKS);
         try (FileChannel channel = created
@@ -194,19 +208,6 @@ public final class DataDirectory {
                         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
                 : FileChannel.open(path, StandardOpenOption.WRITE)) {
-            for (SnapshotFile.Run run : file.runs()) {
-                boolean there = run.isIn(SnapshotFile.IMAGE) && !created;
-                boolean hole = run.isIn(SnapshotFile.ZEROS) && created;
-                if (!there && !hole) {
-                    snapshot.read(file, run.first(), run.count(), (first, count, bytes, offset) -> {
-                        ByteBuffer from = ByteBuffer.wrap(bytes, offset, count * Blocks.SIZE);
-                        long position = (long) first * Blocks.SIZE;
-                        while (from.hasRemaining()) {
-                            position += channel.write(from, position);
-                        }
-                    });
-                }
-            }
             if (channel.size() > file.size()) {
                 channel.truncate(file.size());
             } else if (channel.size() < file.size()) {
@@ -215,6 +216,19 @@ public final class DataDirectory {
         }
         if (created) {
             user.own(path);
+        }
+        return created;
+    }
+
+    private void write(FilePart part, byte[] bytes, int offset) throws IOException {
+        long position = (long) part.first() * Blocks.SIZE;
+        int length =
+                (int) Math.min((long) part.count() * Blocks.SIZE, part.file().size() - position);
+        ByteBuffer from = ByteBuffer.wrap(bytes, offset, length);
+        try (FileChannel channel = FileChannel.open(root.resolve(part.file().path()), StandardOpenOption.WRITE)) {
+            while (from.hasRemaining()) {
+                position += channel.write(from, position);
+            }
         }
     }
 }

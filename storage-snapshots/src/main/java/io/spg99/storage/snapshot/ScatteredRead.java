@@ -1,38 +1,48 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.object.ObjectRange;
+import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * One read of blocks that are scattered over layers. Each group is decompressed once, and all of them into the same array: recovery wants
- * a few blocks of each of thousands, and new memory for each would take half as long again as decompressing it. For one thread.
+ * One read of blocks that are scattered over layers. It asks object storage once for the missing indexes and once for
+ * the groups. Each group is decompressed once, and all of them into the same array: recovery wants a few blocks of each
+ * of thousands of groups, and new memory for each would add half to the time. For one thread.
  */
 final class ScatteredRead {
 
-    /** Groups that lie no further from each other are read at once: what is between them costs less than another request. */
-    private static final int NEAR = 8;
+    /** The most groups in one range of an object, 4 MB decompressed. */
+    static final int GROUPS_AT_ONCE = 64;
 
-    /** The layers of a manifest, by their index. */
-    @FunctionalInterface
-    interface Layers {
-        LayerReader open(int layer) throws IOException;
-    }
+    /** The most stored bytes that one call to object storage returns. */
+    static final int BYTES_AT_ONCE = 16 << 20;
+
+    /** Groups this close to each other are one range: the bytes between them cost less than another request. */
+    private static final int NEAR = 8;
 
     /** {@code count} blocks from number {@code inGroup} on, which belong at byte {@code offset} of the result. */
     private record Part(int inGroup, int count, int offset) {}
 
+    /** Wanted groups of one layer that one range covers. */
+    private record Stretch(int layer, LayerIndex index, SortedMap<Integer, List<Part>> groups, ObjectRange range) {}
+
     /** By layer, and by group in that. */
     private final Map<Integer, NavigableMap<Integer, List<Part>>> wanted = new TreeMap<>();
 
-    private final byte[] decompressed = new byte[LayerFormat.GROUP * Blocks.SIZE];
+    private final OpenLayers layers;
     private final byte[] result;
+    private int groups;
 
     /** @param result where {@link #read} puts the blocks */
-    ScatteredRead(byte[] result) {
+    ScatteredRead(OpenLayers layers, byte[] result) {
+        this.layers = layers;
         this.result = result;
     }
 
@@ -41,43 +51,69 @@ final class ScatteredRead {
      * @param offset of its first byte in the result
      */
     void want(SnapshotFile.Run run, int offset) {
-        NavigableMap<Integer, List<Part>> groups = wanted.computeIfAbsent(run.layer(), layer -> new TreeMap<>());
         int done = 0;
         while (done < run.count()) {
             int position = run.position() + done;
             int inGroup = position % LayerFormat.GROUP;
             int count = Math.min(LayerFormat.GROUP - inGroup, run.count() - done);
-            groups.computeIfAbsent(position / LayerFormat.GROUP, group -> new ArrayList<>())
-                    .add(new Part(inGroup, count, offset + done * Blocks.SIZE));
+            want(run.layer(), position / LayerFormat.GROUP, new Part(inGroup, count, offset + done * Blocks.SIZE));
             done += count;
         }
     }
 
-    /** @throws CorruptSnapshotException if a group that is wanted is not what was written */
-    void read(Layers layers) throws IOException {
-        for (Map.Entry<Integer, NavigableMap<Integer, List<Part>>> layer : wanted.entrySet()) {
-            read(layers.open(layer.getKey()), layer.getValue());
+    private void want(int layer, int group, Part part) {
+        byte[] cached = layers.cachedGroup(layer, group);
+        if (cached != null) {
+            copy(cached, part);
+            return;
         }
+        List<Part> parts =
+                wanted.computeIfAbsent(layer, key -> new TreeMap<>()).computeIfAbsent(group, key -> new ArrayList<>());
+        groups += parts.isEmpty() ? 1 : 0;
+        parts.add(part);
     }
 
-    private void read(LayerReader layer, NavigableMap<Integer, List<Part>> groups) throws IOException {
-        Integer first = groups.firstKey();
-        while (first != null) {
-            int last = lastNear(groups, first);
-            LayerReader.Stretch stretch = layer.stretch(first, last - first + 1);
-            for (Map.Entry<Integer, List<Part>> group :
-                    groups.subMap(first, true, last, true).entrySet()) {
-                stretch.decompress(group.getKey(), decompressed);
-                group.getValue().forEach(this::copy);
+    /**
+     * @param keepUpTo a read of at most this many groups leaves them in the cache of decompressed groups
+     * @throws CorruptSnapshotException if a group that is wanted is not what was written
+     */
+    void read(ObjectStore objects, int keepUpTo) throws IOException {
+        boolean keep = groups <= keepUpTo;
+        List<Stretch> batch = new ArrayList<>();
+        long bytes = 0;
+        for (Stretch stretch : stretches()) {
+            if (bytes + stretch.range().length() > BYTES_AT_ONCE) {
+                read(objects, batch, keep);
+                batch.clear();
+                bytes = 0;
             }
-            first = groups.higherKey(last);
+            batch.add(stretch);
+            bytes += stretch.range().length();
+        }
+        if (!batch.isEmpty()) {
+            read(objects, batch, keep);
         }
     }
 
-    /** The last group that is read in one request with {@code first}. */
+    private List<Stretch> stretches() throws IOException {
+        Map<Integer, LayerIndex> indexes = layers.indexes(wanted.keySet());
+        List<Stretch> stretches = new ArrayList<>();
+        wanted.forEach((layer, inLayer) -> {
+            LayerIndex index = Objects.requireNonNull(indexes.get(layer));
+            Integer first = inLayer.firstKey();
+            while (first != null) {
+                int last = lastNear(inLayer, first);
+                stretches.add(new Stretch(layer, index, inLayer.subMap(first, last + 1), index.range(first, last)));
+                first = inLayer.higherKey(last);
+            }
+        });
+        return stretches;
+    }
+
+    /** The last group that is read in one range with {@code first}. */
     private static int lastNear(NavigableMap<Integer, List<Part>> groups, int first) {
         int last = first;
-        for (int next : groups.subMap(first, first + LayerReader.GROUPS_AT_ONCE).keySet()) {
+        for (int next : groups.subMap(first, first + GROUPS_AT_ONCE).keySet()) {
             if (next - last > NEAR) {
                 break;
             }
@@ -86,7 +122,33 @@ final class ScatteredRead {
         return last;
     }
 
-    private void copy(Part part) {
-        System.arraycopy(decompressed, part.inGroup * Blocks.SIZE, result, part.offset, part.count * Blocks.SIZE);
+    private void read(ObjectStore objects, List<Stretch> batch, boolean keep) throws IOException {
+        List<byte[]> stored = objects.read(batch.stream().map(Stretch::range).toList());
+        byte[] blocks = new byte[LayerFormat.GROUP * Blocks.SIZE];
+        for (int i = 0; i < batch.size(); i++) {
+            Stretch stretch = batch.get(i);
+            for (Map.Entry<Integer, List<Part>> group : stretch.groups().entrySet()) {
+                decompress(objects, stretch, stored.get(i), group.getKey(), blocks);
+                group.getValue().forEach(part -> copy(blocks, part));
+                if (keep) {
+                    layers.keepGroup(stretch.layer(), group.getKey(), blocks.clone());
+                }
+            }
+        }
+    }
+
+    private static void decompress(ObjectStore objects, Stretch stretch, byte[] stored, int group, byte[] into)
+            throws IOException {
+        try {
+            stretch.index().decompress(group, stored, stretch.range().offset(), into);
+        } catch (CorruptSnapshotException e) {
+            // The damage may be in a cache or on the way, and not in the object.
+            ObjectRange again = stretch.index().range(group, group);
+            stretch.index().decompress(group, objects.reread(again), again.offset(), into);
+        }
+    }
+
+    private void copy(byte[] group, Part part) {
+        System.arraycopy(group, part.inGroup * Blocks.SIZE, result, part.offset, part.count * Blocks.SIZE);
     }
 }

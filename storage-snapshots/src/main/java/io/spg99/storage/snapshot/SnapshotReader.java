@@ -11,35 +11,35 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads blocks of one snapshot. For any thread; blocks. */
+/**
+ * Reads blocks of one snapshot. However fragmented they are, a read asks object storage once for the indexes that the
+ * node lacks and once for the blocks. Thread-safe; reads block.
+ */
 public final class SnapshotReader {
 
-    /** Groups kept decompressed, 64 kB each: neighbours of what was read last. */
-    private static final int CACHED_GROUPS = 64;
+    /** A long read is made in batches of this many blocks, 8 MB. */
+    private static final int BLOCKS_AT_ONCE = 1024;
+
+    /** A read of one short range keeps its groups, because the next read is likely to continue there. */
+    private static final int KEPT_OF_A_RANGE = 2;
+
+    /** Small files share groups, and a start reads some of them twice. */
+    static final int KEPT_OF_FILES = OpenLayers.CACHED_GROUPS / 2;
 
     private final SnapshotStore store;
     private final Manifest manifest;
     private final Path image;
-    private final Map<Integer, LayerReader> open = new LinkedHashMap<>();
-
-    private final Map<Long, byte[]> groups = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, byte[]> eldest) {
-            return size() > CACHED_GROUPS;
-        }
-    };
+    private final OpenLayers layers;
 
     /** @param image files of the base image that the manifest names, unpacked */
     public SnapshotReader(SnapshotStore store, Manifest manifest, Path image) {
         this.store = store;
         this.manifest = manifest;
         this.image = image;
+        this.layers = new OpenLayers(store, manifest.layers());
     }
 
     public Manifest manifest() {
@@ -73,54 +73,96 @@ public final class SnapshotReader {
      * @throws CorruptSnapshotException if what is stored is not what was written
      */
     public void read(SnapshotFile file, int first, int count, Sink sink) throws IOException {
-        for (SnapshotFile.Run run : file.runs(first, count)) {
-            readRun(file, run, sink);
+        read(
+                List.of(new FilePart(file, first, count)),
+                (part, bytes, offset) -> sink.accept(part.first(), part.count(), bytes, offset));
+    }
+
+    /** Receives parts of files in order. A long part arrives in several pieces. */
+    @FunctionalInterface
+    interface PartSink {
+        /** @param bytes holds the part's blocks from {@code offset} on; not to be kept or changed */
+        void accept(FilePart part, byte[] bytes, int offset) throws IOException;
+    }
+
+    /** Reads any number of blocks of any files, in batches of bounded size. */
+    void read(List<FilePart> parts, PartSink sink) throws IOException {
+        List<FilePart> batch = new ArrayList<>();
+        int room = BLOCKS_AT_ONCE;
+        for (FilePart part : parts) {
+            int done = 0;
+            while (done < part.count()) {
+                int count = Math.min(room, part.count() - done);
+                batch.add(new FilePart(part.file(), part.first() + done, count));
+                done += count;
+                room -= count;
+                if (room == 0) {
+                    deliver(batch, sink);
+                    batch.clear();
+                    room = BLOCKS_AT_ONCE;
+                }
+            }
+        }
+        deliver(batch, sink);
+    }
+
+    private void deliver(List<FilePart> batch, PartSink sink) throws IOException {
+        byte[] bytes = fetch(batch, KEPT_OF_FILES);
+        int offset = 0;
+        for (FilePart part : batch) {
+            sink.accept(part, bytes, offset);
+            offset += part.count() * Blocks.SIZE;
         }
     }
 
     /**
-     * Reads several ranges, of any files, in their order. What lies close together in a layer is read from object storage at once.
+     * Reads several ranges, of any files, in their order.
      *
      * @throws CorruptSnapshotException if what is stored is not what was written
      */
     byte[] read(List<BlockRange> ranges) throws IOException {
-        byte[] result = new byte[ranges.stream().mapToInt(BlockRange::count).sum() * Blocks.SIZE];
-        if (ranges.size() == 1) {
-            // The next read is likely to go on where this one ends, in groups that are cached.
-            BlockRange only = ranges.getFirst();
-            read(file(only), only.first(), only.count(), copying(only.first(), result, 0));
-            return result;
-        }
-        ScatteredRead scattered = new ScatteredRead(result);
-        int offset = 0;
+        List<FilePart> parts = new ArrayList<>(ranges.size());
         for (BlockRange range : ranges) {
-            SnapshotFile file = file(range);
-            for (SnapshotFile.Run run : file.runs(range.first(), range.count())) {
+            parts.add(new FilePart(file(range), range.first(), range.count()));
+        }
+        return fetch(parts, parts.size() == 1 ? KEPT_OF_A_RANGE : 0);
+    }
+
+    private byte[] fetch(List<FilePart> parts, int keepUpTo) throws IOException {
+        byte[] result = new byte
+                [Math.multiplyExact(parts.stream().mapToInt(FilePart::count).sum(), Blocks.SIZE)];
+        ScatteredRead scattered = new ScatteredRead(layers, result);
+        int offset = 0;
+        for (FilePart part : parts) {
+            for (SnapshotFile.Run run : part.file().runs(part.first(), part.count())) {
                 if (run.layer() >= 0) {
                     scattered.want(run, offset);
-                } else {
-                    readRun(file, run, copying(run.first(), result, offset));
+                } else if (run.isIn(SnapshotFile.IMAGE)) {
+                    readImage(part.file(), run, result, offset);
                 }
                 offset += run.count() * Blocks.SIZE;
             }
         }
-        scattered.read(this::layer);
+        scattered.read(store.objects(), keepUpTo);
         return result;
     }
 
-    /** Puts a file's block number {@code start} at byte {@code at}, and the others after it. */
-    private static Sink copying(int start, byte[] into, int at) {
-        return (first, count, bytes, offset) ->
-                System.arraycopy(bytes, offset, into, at + (first - start) * Blocks.SIZE, count * Blocks.SIZE);
+    /** Reads the blocks of these parts that are in layers, and discards them. It does not need the base image. */
+    void touch(List<FilePart> parts) throws IOException {
+        List<FilePart> stored = new ArrayList<>();
+        for (FilePart part : parts) {
+            for (SnapshotFile.Run run : part.file().runs(part.first(), part.count())) {
+                if (run.layer() >= 0) {
+                    stored.add(new FilePart(part.file(), run.first(), run.count()));
+                }
+            }
+        }
+        read(stored, (part, bytes, offset) -> {});
     }
 
     private SnapshotFile file(BlockRange range) throws IOException {
         String path = range.file().path();
         return manifest.file(path).orElseThrow(() -> new IOException("snapshot has no such file: path=" + path));
-    }
-
-    private static long key(int layer, int group) {
-        return ((long) layer << 32) | group;
     }
 
     /**
@@ -133,7 +175,7 @@ public final class SnapshotReader {
             int end = file.blocks();
             for (int block = wanted.nextSetBit(0); block >= 0 && block < end; block = wanted.nextSetBit(block + 1)) {
                 SnapshotFile.Run run = file.runs().get(file.runOf(block));
-                long place = key(run.layer(), run.position() + block - run.first());
+                long place = ((long) run.layer() << 32) | (run.position() + block - run.first());
                 placed.add(new Placed(place, new BlockRange(relation, block, 1)));
             }
         }));
@@ -143,86 +185,17 @@ public final class SnapshotReader {
 
     private record Placed(long place, BlockRange block) {}
 
-    private void readRun(SnapshotFile file, SnapshotFile.Run run, Sink sink) throws IOException {
-        switch (run.layer()) {
-            case SnapshotFile.IMAGE -> readImage(file, run, sink);
-            case SnapshotFile.ZEROS -> {
-                byte[] zeros = new byte[Blocks.SIZE];
-                for (int block = run.first(); block < run.end(); block++) {
-                    sink.accept(block, 1, zeros, 0);
-                }
-            }
-            default -> readLayer(run, sink);
-        }
-    }
-
-    private void readImage(SnapshotFile file, SnapshotFile.Run run, Sink sink) throws IOException {
-        int most = LayerReader.GROUPS_AT_ONCE * LayerFormat.GROUP;
+    private void readImage(SnapshotFile file, SnapshotFile.Run run, byte[] result, int offset) throws IOException {
+        long start = (long) run.first() * Blocks.SIZE;
+        int length = (int) Math.min((long) run.count() * Blocks.SIZE, file.size() - start);
+        ByteBuffer into = ByteBuffer.wrap(result, offset, length).slice();
         try (FileChannel channel = FileChannel.open(image.resolve(file.path()), StandardOpenOption.READ)) {
-            int next = run.first();
-            while (next < run.end()) {
-                int count = Math.min(most, run.end() - next);
-                byte[] bytes = new byte[count * Blocks.SIZE];
-                int length = (int) Math.min(bytes.length, file.size() - (long) next * Blocks.SIZE);
-                ByteBuffer into = ByteBuffer.wrap(bytes, 0, length);
-                while (into.hasRemaining()) {
-                    if (channel.read(into, (long) next * Blocks.SIZE + into.position()) < 0) {
-                        throw new EOFException("base image lacks a block: image=" + manifest.image() + " path="
-                                + file.path() + " block=" + next);
-                    }
+            while (into.hasRemaining()) {
+                if (channel.read(into, start + into.position()) < 0) {
+                    throw new EOFException("base image lacks a block: image=" + manifest.image() + " path="
+                            + file.path() + " block=" + (run.first() + into.position() / Blocks.SIZE));
                 }
-                sink.accept(next, count, bytes, 0);
-                next += count;
             }
-        }
-    }
-
-    private void readLayer(SnapshotFile.Run run, Sink sink) throws IOException {
-        int block = run.first();
-        int position = run.position();
-        int end = position + run.count();
-        while (position < end) {
-            int group = position / LayerFormat.GROUP;
-            int last = (end - 1) / LayerFormat.GROUP;
-            byte[][] read = groups(run.layer(), group, Math.min(last - group + 1, LayerReader.GROUPS_AT_ONCE));
-            for (byte[] bytes : read) {
-                int inGroup = position % LayerFormat.GROUP;
-                int count = Math.min(LayerFormat.GROUP - inGroup, end - position);
-                sink.accept(block, count, bytes, inGroup * Blocks.SIZE);
-                block += count;
-                position += count;
-            }
-        }
-    }
-
-    private byte[][] groups(int layer, int first, int count) throws IOException {
-        LayerReader reader = layer(layer);
-        if (count > 1) {
-            return reader.groups(first, count);
-        }
-        long key = key(layer, first);
-        byte[] cached;
-        synchronized (groups) {
-            cached = groups.get(key);
-        }
-        if (cached == null) {
-            cached = reader.group(first);
-            synchronized (groups) {
-                groups.put(key, cached);
-            }
-        }
-        return new byte[][] {cached};
-    }
-
-    private LayerReader layer(int layer) throws IOException {
-        synchronized (open) {
-            LayerReader reader = open.get(layer);
-            if (reader == null) {
-                Layer named = manifest.layers().get(layer);
-                reader = LayerReader.open(store.objects(), store.layerKey(named.name()), store.timeline(), named);
-                open.put(layer, reader);
-            }
-            return reader;
         }
     }
 }

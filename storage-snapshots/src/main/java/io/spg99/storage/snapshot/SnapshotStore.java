@@ -38,10 +38,26 @@ public final class SnapshotStore {
 
     private final ObjectStore objects;
     private final TimelineId timeline;
+    private final IndexCache indexes;
 
+    /** A store with a cache of its own, which is empty. */
     public SnapshotStore(ObjectStore objects, TimelineId timeline) {
+        this(objects, timeline, new IndexCache());
+    }
+
+    /** @param indexes shared by the stores of a node, so that it reads each index once */
+    public SnapshotStore(ObjectStore objects, TimelineId timeline, IndexCache indexes) {
         this.objects = objects;
         this.timeline = timeline;
+        this.indexes = indexes;
+    }
+
+    IndexCache indexes() {
+        return indexes;
+    }
+
+    LayerIndex.Source indexOf(Layer layer) {
+        return new LayerIndex.Source(layerKey(layer.name()), timeline, layer.blocks(), layer.bytes());
     }
 
     ObjectStore objects() {

@@ -48,6 +48,7 @@ public record SoftBasebackup(
         directory.makeSameNames(manifest, image, user);
         SoftBasebackup made = new SoftBasebackup(
                 new TreeMap<>(), new HashSet<>(), new ArrayList<>(), new ArrayList<>(), snapshot.image());
+        List<SnapshotFile> whole = new ArrayList<>();
         for (SnapshotFile file : manifest.files()) {
             DataDirectory.Stamp stamp = image.files().get(file.path());
             if (file.isInImage(stamp)) {
@@ -55,7 +56,7 @@ public record SoftBasebackup(
             }
             Optional<RelationFile> relation = RelationFile.parse(file.path());
             if (relation.isEmpty() || relation.get().fork() == RelationFile.Fork.INIT) {
-                directory.write(snapshot, file, user);
+                whole.add(file);
             } else if (!unlogged.contains(relation.get().initFork())) {
                 made.sizes.put(relation.get(), file.blocks());
                 if (stamp != null) {
@@ -66,7 +67,62 @@ public record SoftBasebackup(
                 }
             }
         }
+        directory.write(snapshot, whole, user);
         return made;
+    }
+
+    /**
+     * Makes the reads of object storage that a start on this snapshot makes before PostgreSQL runs, then reads
+     * {@code blocks}, and discards all results. It skips blocks that the snapshot does not have, and does not need the
+     * base image.
+     */
+    public static void readStart(SnapshotReader snapshot, List<BlockRange> blocks) throws IOException {
+        readAhead(snapshot);
+        snapshot.touch(storedStartFiles(snapshot.manifest()));
+        List<FilePart> parts = new ArrayList<>();
+        for (BlockRange range : blocks) {
+            snapshot.manifest()
+                    .file(range.file().path())
+                    .filter(file -> range.first() < file.blocks())
+                    .map(file ->
+                            new FilePart(file, range.first(), Math.min(range.count(), file.blocks() - range.first())))
+                    .ifPresent(parts::add);
+        }
+        snapshot.touch(parts);
+    }
+
+    /**
+     * Fetches the control file together with as many other files of a start as the reader keeps in memory. Usually
+     * these are all, and {@link #lay} then needs no round trip of its own.
+     */
+    static void readAhead(SnapshotReader snapshot) throws IOException {
+        List<FilePart> first = new ArrayList<>();
+        int room = SnapshotReader.KEPT_OF_FILES - 1;
+        for (FilePart part : storedStartFiles(snapshot.manifest())) {
+            int stored = (int) part.file().storedBlocks();
+            if (part.file().path().equals(DataDirectory.CONTROL)) {
+                first.add(part);
+            } else if (stored <= room) {
+                first.add(part);
+                room -= stored;
+            }
+        }
+        snapshot.touch(first);
+    }
+
+    /** The files that {@link #lay} writes in full, and that have blocks in layers. */
+    private static List<FilePart> storedStartFiles(Manifest manifest) {
+        return manifest.files().stream()
+                .filter(file -> file.storedBlocks() > 0 && !isReadThrough(file.path()))
+                .map(file -> new FilePart(file, 0, file.blocks()))
+                .toList();
+    }
+
+    /** Whether a start leaves the file to read-through instead of writing it. */
+    static boolean isReadThrough(String path) {
+        return RelationFile.parse(path)
+                .filter(relation -> relation.fork() != RelationFile.Fork.INIT)
+                .isPresent();
     }
 
     /** Uses what the image has of a file. */

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,12 +29,15 @@ class LayerTest {
     @TempDir
     Path directory;
 
-    private LayerReader open(byte[] content, int blocks) throws IOException {
+    private LayerIndex open(byte[] content, int blocks) throws IOException {
+        return open(content, new LayerIndex.Source(KEY, ManifestCodecTest.TIMELINE, blocks, content.length));
+    }
+
+    private LayerIndex open(byte[] content, LayerIndex.Source layer) throws IOException {
         LocalObjectStore objects = new LocalObjectStore(directory);
         objects.delete(KEY);
         objects.putIfAbsent(KEY, content);
-        return LayerReader.open(
-                objects, KEY, ManifestCodecTest.TIMELINE, new Layer(Layer.name(1, 2), blocks, content.length));
+        return new IndexCache().get(objects, List.of(layer)).getFirst();
     }
 
     private static byte[] block(int number) {
@@ -42,20 +46,19 @@ class LayerTest {
         return block;
     }
 
-    private static void assertTenBlocks(LayerReader reader) throws IOException {
-        byte[][] groups = reader.groups(0, 2);
-        assertEquals(8 * Blocks.SIZE, groups[0].length);
-        assertEquals(2 * Blocks.SIZE, groups[1].length);
+    private void assertTenBlocks(byte[] layer) throws IOException {
+        LayerIndex index = open(layer, 10);
+        byte[] group = new byte[8 * Blocks.SIZE];
         for (int i = 0; i < 10; i++) {
+            index.decompress(i / 8, layer, 0, group);
             int from = i % 8 * Blocks.SIZE;
-            assertArrayEquals(block(i), Arrays.copyOfRange(groups[i / 8], from, from + Blocks.SIZE));
+            assertArrayEquals(block(i), Arrays.copyOfRange(group, from, from + Blocks.SIZE));
         }
-        assertArrayEquals(groups[1], reader.group(1));
     }
 
     @Test
     void givenBytesOfTheFirstVersion_whenRead_thenTheyMeanWhatTheyMeant() throws IOException {
-        assertTenBlocks(open(HexFormat.of().parseHex(GOLDEN), 10));
+        assertTenBlocks(HexFormat.of().parseHex(GOLDEN));
     }
 
     @Test
@@ -68,20 +71,18 @@ class LayerTest {
         writer.finish();
 
         assertEquals(writer.length(), out.size());
-        assertTenBlocks(open(out.toByteArray(), 10));
+        assertTenBlocks(out.toByteArray());
     }
 
     @Test
     void givenALayerOfAnotherTimelineOrLength_whenOpened_thenItIsReported() throws IOException {
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);
-        LocalObjectStore objects = new LocalObjectStore(directory);
-        objects.putIfAbsent(KEY, bytes);
-        Layer layer = new Layer(Layer.name(1, 2), 10, bytes.length);
         TimelineId other = new TimelineId("0123456789abcdef0123456789abcdee");
 
         assertThrows(CorruptSnapshotException.class, () -> open(bytes, 9));
         assertThrows(CorruptSnapshotException.class, () -> open(bytes, 17));
-        assertThrows(CorruptSnapshotException.class, () -> LayerReader.open(objects, KEY, other, layer));
+        assertThrows(
+                CorruptSnapshotException.class, () -> open(bytes, new LayerIndex.Source(KEY, other, 10, bytes.length)));
     }
 
     @Test
@@ -89,13 +90,9 @@ class LayerTest {
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);
         for (int length = 40; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);
-            assertThrows(IOException.class, () -> {
-                LocalObjectStore objects = new LocalObjectStore(directory);
-                objects.delete(KEY);
-                objects.putIfAbsent(KEY, cut);
-                LayerReader.open(
-                        objects, KEY, ManifestCodecTest.TIMELINE, new Layer(Layer.name(1, 2), 10, bytes.length));
-            });
+            assertThrows(
+                    IOException.class,
+                    () -> open(cut, new LayerIndex.Source(KEY, ManifestCodecTest.TIMELINE, 10, bytes.length)));
         }
         assertThrows(EOFException.class, () -> new LocalObjectStore(directory).read(KEY, 0, bytes.length));
     }

@@ -228,7 +228,7 @@ class SnapshotBuilderTest {
             replace(key, changed);
             CorruptSnapshotException e = assertThrows(
                     CorruptSnapshotException.class,
-                    () -> new SnapshotReader(store, manifest, image)
+                    () -> new SnapshotReader(new SnapshotStore(objects, BASE.timeline()), manifest, image)
                             .read(file, 0, 20, (first, count, b, offset) -> {}));
             assertTrue(String.valueOf(e.getMessage()).contains("object=" + key), e.getMessage());
         }
@@ -354,7 +354,7 @@ class SnapshotBuilderTest {
 
     @Test
     void givenRangesOfLayersImageAndZeros_whenReadTogetherInAnyOrder_thenEachIsInItsPlace() throws Exception {
-        int large = 8 * (LayerReader.GROUPS_AT_ONCE + 20) + 3;
+        int large = 8 * (ScatteredRead.GROUPS_AT_ONCE + 20) + 3;
         Manifest manifest = next(first(), () -> write(data, "base/5/16385", blocks(large)));
         manifest = next(manifest, () -> {
             overwrite("base/5/1259", 5, blocks(3));
@@ -397,6 +397,73 @@ class SnapshotBuilderTest {
         assertThrows(
                 CorruptSnapshotException.class,
                 () -> reader.read(List.of(new BlockRange(table, 7, 1), new BlockRange(table, 8, 1))));
+    }
+
+    @Test
+    void givenFragmentedFiles_whenRead_thenIndexesAndGroupsTakeOneCallEachAndIndexesAreReadOnce() throws Exception {
+        Manifest manifest = fragmented();
+        CountingStore counting = new CountingStore(objects);
+        SnapshotStore node = new SnapshotStore(counting, BASE.timeline());
+        List<BlockRange> table =
+                List.of(new BlockRange(RelationFile.parse("base/5/16385").orElseThrow(), 0, 200));
+
+        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table));
+        assertEquals(2, counting.calls.getAndSet(0));
+        assertArrayEquals(bytes(table), new SnapshotReader(node, manifest, image).read(table));
+        assertEquals(1, counting.calls.get());
+    }
+
+    @Test
+    void givenManySmallFiles_whenAStartWritesThem_thenItTakesTwoCallsWhichReadStartMakesToo() throws Exception {
+        Manifest manifest = fragmented();
+        CountingStore start = new CountingStore(objects);
+        SnapshotReader reader = new SnapshotReader(new SnapshotStore(start, BASE.timeline()), manifest, image);
+        Path pgdata = root.resolve("pgdata");
+        copy(image, pgdata);
+
+        new DataDirectory(pgdata).writeControl(reader, NOBODY_ELSE);
+        SoftBasebackup.lay(reader, pgdata, new DataDirectory(image).content(), NOBODY_ELSE);
+
+        assertEquals(2, start.calls.get());
+        for (String path : List.of("global/pg_control", "pg_xact/0000", "pg_xact/0005")) {
+            assertEquals(-1, Files.mismatch(data.resolve(path), pgdata.resolve(path)), path);
+        }
+        CountingStore recorded = new CountingStore(objects);
+        SoftBasebackup.readStart(
+                new SnapshotReader(new SnapshotStore(recorded, BASE.timeline()), manifest, root.resolve("no image")),
+                List.of(
+                        new BlockRange(RelationFile.parse("base/5/1259").orElseThrow(), 10, 50),
+                        new BlockRange(RelationFile.parse("base/5/2619").orElseThrow(), 3, 1),
+                        new BlockRange(RelationFile.parse("base/5/999").orElseThrow(), 0, 1)));
+        assertEquals(start.ranges, recorded.ranges);
+    }
+
+    @Test
+    void givenACacheThatDamagesEveryRange_whenRead_thenIndexesAndGroupsAreReadAgain() throws Exception {
+        Manifest manifest = fragmented();
+        CountingStore damaging = new CountingStore(objects);
+        damaging.damages = true;
+        List<BlockRange> table =
+                List.of(new BlockRange(RelationFile.parse("base/5/16385").orElseThrow(), 0, 200));
+
+        assertArrayEquals(
+                bytes(table),
+                new SnapshotReader(new SnapshotStore(damaging, BASE.timeline()), manifest, image).read(table));
+    }
+
+    private Manifest fragmented() throws IOException {
+        Manifest manifest = next(first(), () -> write(data, "base/5/16385", blocks(200)));
+        for (int round = 0; round < 6; round++) {
+            String status = "pg_xact/000" + round;
+            manifest = next(manifest, () -> {
+                for (int i = 0; i < 10; i++) {
+                    overwrite("base/5/16385", random.nextInt(200), blocks(1));
+                }
+                write(data, status, blocks(2));
+                write(data, "global/pg_control", blocks(1));
+            });
+        }
+        return manifest;
     }
 
     /** And some that it does not have. */

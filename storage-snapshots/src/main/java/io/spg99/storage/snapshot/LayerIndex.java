@@ -1,0 +1,103 @@
+package io.spg99.storage.snapshot;
+
+import com.github.luben.zstd.Zstd;
+import io.spg99.storage.object.ObjectRange;
+import io.spg99.storage.wal.TimelineId;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.zip.CRC32C;
+
+/** Where the groups of one layer are, and their checksums. Immutable. */
+final class LayerIndex implements IndexCache.Entry {
+
+    private final String key;
+    private final int blocks;
+
+    /** Where each group begins, and where the last one ends. */
+    private final long[] offsets;
+
+    private final int[] checksums;
+
+    /** How to find and verify the index of a layer that {@code owner} wrote. */
+    record Source(String key, TimelineId owner, int blocks, long bytes) implements IndexCache.Source<LayerIndex> {
+
+        @Override
+        public ObjectRange range() {
+            int tail = LayerFormat.tail(blocks);
+            return new ObjectRange(key, bytes - tail, tail);
+        }
+
+        @Override
+        public Class<LayerIndex> type() {
+            return LayerIndex.class;
+        }
+
+        @Override
+        public LayerIndex decode(byte[] tail) throws CorruptSnapshotException {
+            return new LayerIndex(this, tail);
+        }
+    }
+
+    private LayerIndex(Source layer, byte[] tail) throws CorruptSnapshotException {
+        key = layer.key();
+        blocks = layer.blocks();
+        ByteBuffer in = ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN);
+        int groups = LayerFormat.groups(blocks);
+        int footer = tail.length - LayerFormat.FOOTER;
+        CRC32C crc = new CRC32C();
+        crc.update(LayerFormat.header(layer.owner().uuid()));
+        crc.update(tail, 0, footer + 8);
+        if (in.getInt(footer + 12) != LayerFormat.MAGIC
+                || in.getInt(footer + 8) != (int) crc.getValue()
+                || in.getInt(footer) != blocks
+                || in.getInt(footer + 4) != groups) {
+            throw new CorruptSnapshotException(key, "its index is not that of a layer with blocks=" + blocks);
+        }
+        offsets = new long[groups + 1];
+        checksums = new int[groups];
+        offsets[0] = LayerFormat.HEADER;
+        long longest = Zstd.compressBound(LayerFormat.GROUP * Blocks.SIZE);
+        for (int i = 0; i < groups; i++) {
+            int length = in.getInt();
+            if (length < 0 || length > longest) {
+                throw new CorruptSnapshotException(key, "group=" + i + " length=" + length);
+            }
+            offsets[i + 1] = offsets[i] + length;
+            checksums[i] = in.getInt();
+        }
+        if (offsets[groups] != layer.bytes() - tail.length) {
+            throw new CorruptSnapshotException(
+                    key, "its groups end at " + offsets[groups] + " instead of " + (layer.bytes() - tail.length));
+        }
+    }
+
+    @Override
+    public long heapBytes() {
+        return (long) checksums.length * (Long.BYTES + Integer.BYTES);
+    }
+
+    /** The stored bytes of the groups {@code first} to {@code last}, both included. */
+    ObjectRange range(int first, int last) {
+        return new ObjectRange(key, offsets[first], Math.toIntExact(offsets[last + 1] - offsets[first]));
+    }
+
+    /**
+     * Verifies one group, and writes its blocks to the beginning of {@code into}.
+     *
+     * @param stored bytes of the layer that include the group
+     * @param start  the offset of {@code stored} in the layer
+     */
+    void decompress(int group, byte[] stored, long start, byte[] into) throws CorruptSnapshotException {
+        int offset = (int) (offsets[group] - start);
+        int length = (int) (offsets[group + 1] - offsets[group]);
+        if (LayerFormat.crc(stored, offset, length) != checksums[group]) {
+            throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
+        }
+        int expected = LayerFormat.blocksIn(group, blocks) * Blocks.SIZE;
+        long size = Zstd.decompressByteArray(into, 0, expected, stored, offset, length);
+        if (size != expected) {
+            throw new CorruptSnapshotException(
+                    key, "group=" + group + " expectedBytes=" + expected + " actual=" + size);
+        }
+    }
+}

@@ -11,6 +11,7 @@ import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -92,6 +93,7 @@ final class Computes {
             PostgresBinaries binaries,
             OsUser user,
             ObjectStore objects,
+            PageSource pages,
             BaseImages images,
             Path postgres,
             MemberSettings member,
@@ -111,7 +113,7 @@ final class Computes {
         ComputeNode compute = new ComputeNode(
                 binaries,
                 user,
-                new SnapshotFiles(images, objects, user, caches),
+                new SnapshotFiles(images, pages, user, caches),
                 run,
                 identity,
                 new SafekeeperWal(identity, objects),

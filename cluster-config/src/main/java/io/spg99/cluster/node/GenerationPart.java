@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.cluster.pki.PlatformPki;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,7 @@ final class GenerationPart implements PartNode.Part {
     /** Closed in this order. */
     private final List<AutoCloseable> resources = new ArrayList<>();
 
+    private final PageServices pages;
     private final ComputeNode compute;
 
     private GenerationPart(GenerationNodeSettings settings) throws IOException {
@@ -55,18 +59,23 @@ final class GenerationPart implements PartNode.Part {
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
+        PlatformPki pki = PlatformPki.open(settings.pki(), Clock.systemUTC());
+        pages = new PageServices(config, () -> pki.internal(TlsIdentity.MEMBER));
+        resources.add(pages);
+        // This process serves no metrics.
+        MeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         compute = Computes.open(
                 config,
                 binaries,
                 user,
                 objects,
+                pages.source(objects, meters),
                 images,
                 postgres,
                 settings.member(),
-                PlatformPki.open(settings.pki(), Clock.systemUTC()).internal(TlsIdentity.COMPUTE),
+                pki.internal(TlsIdentity.COMPUTE),
                 blocking,
-                // Nobody asks this process for metrics.
-                new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
+                meters,
                 resources);
         // What every start needs is local before it is said that this is ready.
         images.ensure();
@@ -83,7 +92,11 @@ final class GenerationPart implements PartNode.Part {
 
     @Override
     public Behavior<?> begin() {
-        return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
+        return Behaviors.<GenerationHost.Begin>setup(context -> {
+            pages.follower()
+                    .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
+            return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
+        });
     }
 
     @Override

@@ -161,6 +161,13 @@ public final class Node {
         if (settings.has(Role.PAGESERVER)) {
             PageserverRole.start(context);
         }
+        if (settings.has(Role.COMPUTE)) {
+            context.resources()
+                    .storage()
+                    .pageServices()
+                    .follower()
+                    .ifPresent(actor -> context.spawn(actor, "page-services"));
+        }
         Optional<ComputeRole> compute =
                 settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
         if (settings.has(Role.CONTROL) && tls) {

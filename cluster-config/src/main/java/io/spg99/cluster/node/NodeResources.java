@@ -50,6 +50,7 @@ final class NodeResources implements AutoCloseable {
             OsUser user,
             ObjectStore objects,
             BaseImages images,
+            PageServices pageServices,
             Optional<ComputeNode> compute) {}
 
     private final PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -75,7 +76,9 @@ final class NodeResources implements AutoCloseable {
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             Optional<TlsIdentity> compute =
                     settings.has(Role.COMPUTE) ? Optional.of(pki.internal(TlsIdentity.COMPUTE)) : Optional.empty();
-            storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, compute));
+            PageServices pages = new PageServices(config, () -> pki.internal(TlsIdentity.MEMBER));
+            resources.add(pages);
+            storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, pages, compute));
         } else {
             storage = CompletableFuture.failedFuture(new IllegalStateException(
                     "this node has no storage: roles=" + settings.member().roles()));
@@ -88,6 +91,7 @@ final class NodeResources implements AutoCloseable {
             Config config,
             CompletableFuture<PostgresBinaries> unpacked,
             OsUser user,
+            PageServices pages,
             Optional<TlsIdentity> compute)
             throws IOException {
         PostgresBinaries binaries =
@@ -100,7 +104,7 @@ final class NodeResources implements AutoCloseable {
                 new BaseImages(binaries, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
         if (compute.isEmpty()) {
-            return new Storage(binaries, user, objects, images, Optional.empty());
+            return new Storage(binaries, user, objects, images, pages, Optional.empty());
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
@@ -109,6 +113,7 @@ final class NodeResources implements AutoCloseable {
                 binaries,
                 user,
                 objects,
+                pages.source(objects, meters),
                 images,
                 settings.postgres(),
                 settings.member(),
@@ -117,7 +122,7 @@ final class NodeResources implements AutoCloseable {
                 meters,
                 resources);
         image.thenAccept(node::warmUp);
-        return new Storage(binaries, user, objects, images, Optional.of(node));
+        return new Storage(binaries, user, objects, images, pages, Optional.of(node));
     }
 
     private static String ensureImage(BaseImages images) {

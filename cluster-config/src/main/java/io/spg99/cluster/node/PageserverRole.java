@@ -1,16 +1,31 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.nodes.pageserver.Pageserver;
 import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.nodes.pageserver.RedoWorker;
+import io.spg99.nodes.pageserver.ServingSnapshotMaker;
+import io.spg99.nodes.pageserver.SnapshotMaker;
+import io.spg99.nodes.pageserver.cache.PageCache;
+import io.spg99.nodes.pageserver.serve.CachedPageService;
+import io.spg99.nodes.pageserver.serve.PageServer;
+import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.net.BindException;
 import java.time.Clock;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Starts the Pageserver of this node. */
 final class PageserverRole {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PageserverRole.class);
+
+    private static final String PORT = "spg99.pageserver.port";
 
     private PageserverRole() {}
 
@@ -22,16 +37,58 @@ final class PageserverRole {
                 .withWalForSnapshot(config.getBytes("spg99.pageserver.wal-for-snapshot"))
                 .withRedoDeadline(config.getDuration("spg99.pageserver.redo-deadline"))
                 .withRetention(config.getDuration("spg99.pageserver.retention"));
+        // A local directory needs no second copy on the same disk.
+        Optional<PageCache> cache =
+                ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
+        ImageFiles images = new ImageFiles(storage.images());
         RedoWorker worker = RedoWorker.open(
                 storage.binaries(),
                 storage.user(),
-                new ImageFiles(storage.images()),
-                storage.objects(),
+                images,
+                cache.isPresent() ? cache.get() : storage.objects(),
                 node.pki().internal(TlsIdentity.PAGESERVER),
                 ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native")),
                 node.settings().postgres().resolve("redo"),
                 settings,
                 Clock.systemUTC());
-        node.spawn(Pageserver.create(settings, worker, Clock.systemUTC()), "pageserver");
+        SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
+        node.spawn(Pageserver.create(settings, maker, Clock.systemUTC()), "pageserver");
+    }
+
+    private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {
+        PageServices services = storage.pageServices();
+        MeterRegistry meters = node.resources().meters();
+        PageCache cache = new PageCache(
+                storage.objects(),
+                node.settings().data().resolve("page-cache"),
+                node.config().getBytes("spg99.pageserver.cache-size"),
+                services.threads(),
+                meters);
+        CachedPageService service = new CachedPageService(cache, services.threads(), meters);
+        services.setOwn(service);
+        PageServer server = listen(node, services.member(), service);
+        node.resources().add(server);
+        node.spawn(PageServiceLocator.create(node.settings().member().host(), server.port()), "page-service");
+        return cache;
+    }
+
+    /** A port that is in use does not stop the node, because a file of an earlier release could not choose another. */
+    private static PageServer listen(NodeContext node, TlsIdentity identity, CachedPageService service)
+            throws IOException {
+        MemberSettings member = node.settings().member();
+        // Without TLS between members, all of them are on this machine, and no firewall needs a fixed port.
+        int port = member.tls().isPresent() ? node.config().getInt(PORT) : 0;
+        try {
+            return PageServer.start(member.bind(), port, identity, service);
+        } catch (BindException e) {
+            PageServer server = PageServer.start(member.bind(), 0, identity, service);
+            LOG.warn(
+                    "port {} is in use, so the page service listens on port {}. Set {} to a free port that the"
+                            + " firewall allows",
+                    port,
+                    server.port(),
+                    PORT);
+            return server;
+        }
     }
 }

@@ -42,6 +42,7 @@ public final class SettingsFile {
             "spg99.control.",
             "spg99.status.",
             "spg99.gateway.public",
+            "spg99.pageserver.port",
             "spg99.safekeeper.id",
             "spg99.safekeeper.port");
 

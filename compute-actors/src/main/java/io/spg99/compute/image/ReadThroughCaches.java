@@ -3,8 +3,8 @@ package io.spg99.compute.image;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.spg99.storage.file.FileTree;
-import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.HotBlocks;
+import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.BlockRange;
@@ -14,7 +14,6 @@ import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
@@ -23,6 +22,7 @@ import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.SoftBasebackup;
 import io.spg99.storage.socket.UnixSocket;
+import io.spg99.storage.thread.FairThreads;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -62,8 +63,19 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     private static final String RECORD = "spg99_readthrough";
 
-    /** Reads of object storage at once. */
+    /** The threads for prewarm lists and snapshot pins. */
     private static final int THREADS = 16;
+
+    /** The reads of one generation that run at once, however many other generations read. */
+    private static final int GUARANTEED_READS = 4;
+
+    /** The limit of one generation's reads from a Pageserver or a bucket, and of the additional reads of all. */
+    private static final int REMOTE_READS = 96;
+
+    private static final int SHARED_REMOTE_READS = 256;
+
+    /** The same for a directory, where reads need the CPU rather than wait. */
+    private static final int LOCAL_READS = 16;
 
     /** A start is over by then: what is done now does not compete with it. */
     private static final Duration AFTER_START = Duration.ofSeconds(2);
@@ -88,15 +100,19 @@ public final class ReadThroughCaches implements AutoCloseable {
     /** Of the directories that have ended: what is counted never falls. */
     private ReadThroughFigures past = ReadThroughFigures.NONE;
 
-    /** Its queue is bounded by what the agents have under way. */
     private final ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(
             THREADS, task -> Thread.ofPlatform().name("read-through").daemon().unstarted(task));
+
+    private final FairThreads localReads = new FairThreads("read-through", GUARANTEED_READS, LOCAL_READS, LOCAL_READS);
+    private final FairThreads remoteReads =
+            new FairThreads("read-through", GUARANTEED_READS, REMOTE_READS, SHARED_REMOTE_READS);
 
     /** One directory's. */
     private static final class Cache {
         final ReadThrough agent;
         final SnapshotStore store;
         final HotBlocks hot;
+        final Executor reads;
         final int generation;
         final long limit;
 
@@ -123,12 +139,14 @@ public final class ReadThroughCaches implements AutoCloseable {
                 ReadThrough agent,
                 SnapshotStore store,
                 HotBlocks hot,
+                Executor reads,
                 SnapshotReader snapshot,
                 int generation,
                 long limit) {
             this.agent = agent;
             this.store = store;
             this.hot = hot;
+            this.reads = reads;
             this.snapshot = snapshot;
             this.generation = generation;
             this.limit = limit;
@@ -195,33 +213,34 @@ public final class ReadThroughCaches implements AutoCloseable {
     /**
      * Makes {@code pgdata} hold what a server needs to start on a snapshot, and begins to serve the rest.
      *
+     * @param remote     whether reads may take a network round trip
      * @param cacheLimit in bytes
      * @param image      what {@code pgdata} holds
      */
     void start(
-            SnapshotStore store,
-            ObjectStore objects,
+            PageSource.Start start,
+            boolean remote,
             SnapshotReader snapshot,
-            TimelineBase base,
             int generation,
             long cacheLimit,
             DataDirectory.Content image,
             Path pgdata)
             throws IOException {
         SoftBasebackup laid = SoftBasebackup.lay(snapshot, pgdata, image, user);
+        Executor reads = (remote ? remoteReads : localReads).newQueue();
         ReadThrough agent = ReadThrough.create(
                 pgdata,
                 requireShared(pgdata),
                 user,
                 laid.sizes(),
-                timed(new SnapshotBlocks(snapshot, threads)),
+                timed(new SnapshotBlocks(snapshot, reads)),
                 settings.withCacheLimit(cacheLimit));
 
-        Cache cache =
-                new Cache(agent, store, new HotBlocks(objects, base.timeline()), snapshot, generation, cacheLimit);
+        HotBlocks hot = new HotBlocks(start.objects(), snapshot.manifest().timeline());
+        Cache cache = new Cache(agent, start.store(), hot, reads, snapshot, generation, cacheLimit);
         caches.put(pgdata, cache);
         laid.tell(agent);
-        threads.execute(() -> inherit(cache));
+        reads.execute(() -> inherit(cache, start.prewarmList()));
         threads.schedule(() -> hold(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -267,10 +286,14 @@ public final class ReadThroughCaches implements AutoCloseable {
         return ended;
     }
 
-    /** Fetches what the last start has read: this one is about to. */
-    private void inherit(Cache cache) {
+    /**
+     * Fetches what the last start has read, because this one is about to.
+     *
+     * @param list the key of the newest prewarm list, if that is known
+     */
+    private void inherit(Cache cache, Optional<String> list) {
         try {
-            HotBlocks.Remembered remembered = cache.hot.newest();
+            HotBlocks.Remembered remembered = list.isPresent() ? cache.hot.read(list.get()) : cache.hot.newest();
             cache.inherited = remembered.hot();
             cache.agent.fetch(remembered.atStart()).exceptionally(e -> {
                 LOG.debug("what the last start read cannot be fetched ahead", e);
@@ -334,7 +357,8 @@ public final class ReadThroughCaches implements AutoCloseable {
             if (caches.get(pgdata) != cache) {
                 return;
             }
-            boolean moved = cache.agent.moveTo(timed(new SnapshotBlocks(reader, threads)), next.end(), reader::blocks);
+            boolean moved =
+                    cache.agent.moveTo(timed(new SnapshotBlocks(reader, cache.reads)), next.end(), reader::blocks);
             if (moved) {
                 cache.snapshot = reader;
             }
@@ -354,7 +378,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     void foresee(PgWalDirectory wal, Lsn redo, Path pgdata) {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
-            RecoveryReadAhead.start(cache.snapshot, cache.agent, wal, redo, cache.limit / 2, threads);
+            RecoveryReadAhead.start(cache.snapshot, cache.agent, wal, redo, cache.limit / 2, cache.reads);
         }
     }
 
@@ -391,7 +415,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
             threads.execute(() -> {
-                inherit(cache);
+                inherit(cache, Optional.empty());
                 fetchHot(cache);
             });
         }
@@ -496,6 +520,8 @@ public final class ReadThroughCaches implements AutoCloseable {
     @Override
     public void close() {
         caches.values().forEach(cache -> cache.agent.close());
+        localReads.close();
+        remoteReads.close();
         threads.shutdown();
         try {
             if (!threads.awaitTermination(WHOLE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {

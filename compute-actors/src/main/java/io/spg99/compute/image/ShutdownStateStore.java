@@ -1,6 +1,7 @@
 package io.spg99.compute.image;
 
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.snapshot.CheckedZstd;
@@ -67,7 +68,7 @@ final class ShutdownStateStore {
     ShutdownStateStore(ObjectStore objects, TimelineId timeline, Optional<ReadThroughCaches> caches) {
         this.objects = objects;
         this.caches = caches;
-        this.prefix = "timelines/" + timeline + "/estate/";
+        this.prefix = PageKeys.shutdownStates(timeline);
     }
 
     private String key(int generation, Lsn end) {

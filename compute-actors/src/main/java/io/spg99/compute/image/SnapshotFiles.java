@@ -1,6 +1,7 @@
 package io.spg99.compute.image;
 
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
@@ -25,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class SnapshotFiles implements StartFiles {
 
     private final BaseImages images;
-    private final ObjectStore objects;
+    private final PageSource pages;
     private final OsUser user;
     private final Optional<ReadThroughCaches> caches;
     private final IndexCache indexes = new IndexCache();
@@ -33,11 +34,16 @@ public final class SnapshotFiles implements StartFiles {
     /** Of base images, which never change. */
     private final Map<String, DataDirectory.Content> contents = new ConcurrentHashMap<>();
 
-    /** @param caches empty: all files are brought before a start */
+    /** Reads snapshots directly from {@code objects}. */
     public SnapshotFiles(BaseImages images, ObjectStore objects, OsUser user, Optional<ReadThroughCaches> caches) {
+        this(images, PageSource.local(objects), user, caches);
+    }
+
+    /** @param caches if empty, all files are fetched before a start */
+    public SnapshotFiles(BaseImages images, PageSource pages, OsUser user, Optional<ReadThroughCaches> caches) {
         this.images = images;
         this.caches = caches;
-        this.objects = objects;
+        this.pages = pages;
         this.user = user;
     }
 
@@ -58,8 +64,9 @@ public final class SnapshotFiles implements StartFiles {
 
     @Override
     public Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) throws IOException {
-        SnapshotStore store = new SnapshotStore(objects, base.timeline(), indexes);
-        Optional<Manifest> newest = store.newest();
+        PageSource.Start start = pages.start(base.timeline(), generation, indexes);
+        SnapshotStore store = start.store();
+        Optional<Manifest> newest = start.snapshot();
         if (newest.isPresent() && !isOf(newest.get(), image, base)) {
             throw new IOException("snapshot is not one of this timeline: timeline=" + base.timeline() + " snapshot="
                     + newest.get().end() + " image=" + newest.get().image());
@@ -87,7 +94,7 @@ public final class SnapshotFiles implements StartFiles {
             public void lay(Path pgdata) throws IOException {
                 if (caches.isPresent()) {
                     DataDirectory.Content held = ThinImage.heldBy(pgdata, content);
-                    caches.get().start(store, objects, reader, base, generation, cacheLimit, held, pgdata);
+                    caches.get().start(start, pages.isRemote(), reader, generation, cacheLimit, held, pgdata);
                 } else {
                     // Of all files, which may take longer than what was replaced is kept.
                     store.hold(generation, manifest);
@@ -115,7 +122,7 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     private ShutdownStateStore shutdownStates(TimelineBase base) {
-        return new ShutdownStateStore(objects, base.timeline(), caches);
+        return new ShutdownStateStore(pages.objects(base.timeline()), base.timeline(), caches);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.spg99.storage.pageserver;
 
 import io.spg99.storage.wal.TimelineId;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -10,4 +11,9 @@ public interface PageserverDirectory {
 
     /** Empty if none can be reached. */
     Optional<ActorRef<PageserverCommand>> of(TimelineId timeline);
+
+    /** All that can be reached. Any of them may have looked after a timeline before. */
+    default List<ActorRef<PageserverCommand>> all() {
+        return List.of();
+    }
 }

@@ -4,6 +4,7 @@ import io.spg99.storage.wal.TimelineId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -20,14 +21,20 @@ public final class ReceptionistPageservers implements PageserverDirectory {
     public static final ServiceKey<PageserverCommand> KEY =
             ServiceKey.create(PageserverCommand.class, "spg99-pageserver");
 
-    private volatile List<ActorRef<PageserverCommand>> reachable = List.of();
+    /** @param name with the node's address, which a reference to a local actor lacks: all nodes must choose alike */
+    private record Named(ActorRef<PageserverCommand> actor, String name) {}
+
+    private volatile List<Named> reachable = List.of();
 
     /** Keeps this directory up to date. */
     public Behavior<Receptionist.Listing> follow() {
         return Behaviors.setup(context -> {
             context.getSystem().receptionist().tell(Receptionist.subscribe(KEY, context.getSelf()));
             return Behaviors.receiveMessage(listing -> {
-                reachable = List.copyOf(listing.getServiceInstances(KEY));
+                Address own = context.getSystem().address();
+                reachable = listing.getServiceInstances(KEY).stream()
+                        .map(actor -> new Named(actor, actor.path().toStringWithAddress(own)))
+                        .toList();
                 return Behaviors.same();
             });
         });
@@ -36,11 +43,18 @@ public final class ReceptionistPageservers implements PageserverDirectory {
     @Override
     public Optional<ActorRef<PageserverCommand>> of(TimelineId timeline) {
         // Highest hash: when a Pageserver comes or goes only its own timelines move.
-        return reachable.stream().max(Comparator.comparingInt(server -> hash(server, timeline)));
+        return reachable.stream()
+                .max(Comparator.comparingInt(server -> hash(server.name(), timeline)))
+                .map(Named::actor);
     }
 
-    private static int hash(ActorRef<PageserverCommand> server, TimelineId timeline) {
-        int mixed = (server.path().toString() + timeline).hashCode() * 0x9E3779B1;
+    @Override
+    public List<ActorRef<PageserverCommand>> all() {
+        return reachable.stream().map(Named::actor).toList();
+    }
+
+    private static int hash(String server, TimelineId timeline) {
+        int mixed = (server + timeline).hashCode() * 0x9E3779B1;
         return mixed ^ (mixed >>> 15);
     }
 }

@@ -86,6 +86,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
                 (timeline == null ? spawn(advance.timeline()) : timeline).tell(new PageserverTimeline.Told(advance));
             case PageserverCommand.Forget forget -> {
                 if (timeline == null) {
+                    workers.execute(() -> maker.forget(forget.timeline()));
                     forget.replyTo().tell(new PageserverReply.Forgotten(forget.timeline()));
                 } else {
                     timeline.tell(new PageserverTimeline.Told(forget));

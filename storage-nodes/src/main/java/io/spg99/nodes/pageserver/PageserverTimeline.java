@@ -331,6 +331,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent() || collecting.isPresent()) {
             return this;
         }
+        workers.execute(() -> maker.forget(timeline));
         forgetting.ifPresent(asker -> asker.tell(new PageserverReply.Forgotten(timeline)));
         return Behaviors.stopped();
     }

@@ -25,4 +25,7 @@ public interface SnapshotMaker {
      * @return whether there is more of it, which is not old enough yet, or is being read
      */
     boolean collect(TimelineId timeline) throws IOException;
+
+    /** Drops what is kept locally for a timeline that is being deleted. */
+    default void forget(TimelineId timeline) {}
 }

@@ -1,6 +1,7 @@
 package io.spg99.storage.pages;
 
 import io.spg99.storage.object.ObjectRange;
+import io.spg99.storage.object.ObjectStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -61,21 +62,22 @@ public final class Basebackup {
     }
 
     /** Returns a whole object, which the caller must not change. */
-    public Optional<byte[]> object(String key) {
+    Optional<byte[]> object(String key) {
         return Optional.ofNullable(objects.get(key));
     }
 
     /** Returns a part of an object, if all of it is here. */
-    public Optional<byte[]> part(ObjectRange range) {
-        return part(parts, range);
-    }
-
-    private static Optional<byte[]> part(Map<String, NavigableMap<Long, byte[]>> parts, ObjectRange range) {
+    Optional<byte[]> part(ObjectRange range) {
         return Optional.ofNullable(parts.get(range.key()))
                 .map(copies -> copies.floorEntry(range.offset()))
                 .filter(copy -> range.end() - copy.getKey() <= copy.getValue().length)
                 .map(copy -> Arrays.copyOfRange(
                         copy.getValue(), (int) (range.offset() - copy.getKey()), (int) (range.end() - copy.getKey())));
+    }
+
+    /** Returns a store that answers reads from these copies for some seconds, and passes all else to {@code next}. */
+    public ObjectStore before(ObjectStore next) {
+        return new BasebackupFirst(this, next);
     }
 
     public byte[] encode() throws IOException {

@@ -1,6 +1,7 @@
 package io.spg99.storage.pages;
 
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
@@ -14,13 +15,14 @@ public interface PageSource {
      * The snapshot that a generation starts from.
      *
      * @param objects     for all of the generation's reads and writes of its timeline
+     * @param store       the timeline's snapshots in {@code objects}
      * @param snapshot    empty if the timeline has none yet
      * @param prewarmList the key of the newest prewarm list, if that is known without a listing
      */
-    record Start(ObjectStore objects, Optional<Manifest> snapshot, Optional<String> prewarmList) {}
+    record Start(ObjectStore objects, SnapshotStore store, Optional<Manifest> snapshot, Optional<String> prewarmList) {}
 
     /** Finds the newest snapshot. Blocks. */
-    Start start(TimelineId timeline, int generation) throws IOException;
+    Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException;
 
     /** Returns the store through which a timeline's objects are read. */
     ObjectStore objects(TimelineId timeline);
@@ -32,8 +34,9 @@ public interface PageSource {
     static PageSource local(ObjectStore objects) {
         return new PageSource() {
             @Override
-            public Start start(TimelineId timeline, int generation) throws IOException {
-                return new Start(objects, new SnapshotStore(objects, timeline).newest(), Optional.empty());
+            public Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException {
+                SnapshotStore store = new SnapshotStore(objects, timeline, indexes);
+                return new Start(objects, store, store.newest(), Optional.empty());
             }
 
             @Override

@@ -6,6 +6,7 @@ import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.snapshot.CorruptSnapshotException;
+import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
@@ -70,21 +71,22 @@ public final class RemotePageSource implements PageSource {
     }
 
     @Override
-    public Start start(TimelineId timeline, int generation) throws IOException {
+    public Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException {
         Basebackup basebackup = ask(
                 timeline, service -> service.basebackup(timeline, generation), () -> direct.find(timeline, generation));
-        ObjectStore objects = new BasebackupFirst(basebackup, objects(timeline));
+        ObjectStore objects = basebackup.before(objects(timeline));
+        SnapshotStore store = new SnapshotStore(objects, timeline, indexes);
         Optional<String> name = basebackup.snapshot();
         Optional<Manifest> snapshot = Optional.empty();
         if (name.isPresent()) {
             try {
-                snapshot = Optional.of(new SnapshotStore(objects, timeline).read(name.get()));
+                snapshot = Optional.of(store.read(name.get()));
             } catch (CorruptSnapshotException e) {
                 // This logs the damage, and goes back to an earlier snapshot.
-                snapshot = new SnapshotStore(bucket, timeline).newest();
+                snapshot = store.newest();
             }
         }
-        return new Start(objects, snapshot, basebackup.prewarmList());
+        return new Start(objects, store, snapshot, basebackup.prewarmList());
     }
 
     @Override

@@ -81,7 +81,7 @@ public record SnapshotFile(String path, long size, List<Run> runs) {
     }
 
     /** Blocks that are in layers. */
-    long storedBlocks() {
+    public long storedBlocks() {
         return runs.stream()
                 .filter(run -> !run.isIn(IMAGE) && !run.isIn(ZEROS))
                 .mapToLong(Run::count)

@@ -79,6 +79,11 @@ public record SoftBasebackup(
     public static void readStart(SnapshotReader snapshot, List<BlockRange> blocks) throws IOException {
         readAhead(snapshot);
         snapshot.touch(storedStartFiles(snapshot.manifest()));
+        readBlocks(snapshot, blocks);
+    }
+
+    /** Reads and discards those of the blocks that are in layers. */
+    public static void readBlocks(SnapshotReader snapshot, List<BlockRange> blocks) throws IOException {
         List<FilePart> parts = new ArrayList<>();
         for (BlockRange range : blocks) {
             snapshot.manifest()

@@ -3,9 +3,9 @@ package io.spg99.storage.pages;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.github.luben.zstd.Zstd;
-import io.spg99.storage.pages.HotBlocks.Remembered;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.HotBlocks.Remembered;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.wal.TimelineId;

@@ -1,0 +1,56 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.nodes.pageserver.cache.PageCache;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes snapshots for computes that read them from afar: adds start objects, and keeps the cache in step. */
+public final class ServingSnapshotMaker implements SnapshotMaker {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServingSnapshotMaker.class);
+
+    private final SnapshotMaker maker;
+    private final PageCache cache;
+    private final StartObjects startObjects;
+
+    /** @param maker reads and writes through {@code cache} */
+    public ServingSnapshotMaker(SnapshotMaker maker, PageCache cache, BaseFiles images) {
+        this.maker = maker;
+        this.cache = cache;
+        this.startObjects = new StartObjects(cache, images);
+    }
+
+    @Override
+    public Result advance(RedoJob job) throws IOException {
+        Result result = maker.advance(job);
+        // A generation that has shut down has no WAL after its snapshot.
+        Optional<Manifest> last =
+                result.newest().filter(snapshot -> snapshot.end().equals(job.end()));
+        if (last.isPresent()) {
+            try {
+                startObjects.write(last.get());
+            } catch (IOException e) {
+                LOG.warn(
+                        "no start object was written, so the next wake takes longer: timeline={} reason={}",
+                        job.base().timeline(),
+                        e.getMessage());
+            }
+        }
+        return result;
+    }
+
+    @Override
+    public boolean collect(TimelineId timeline) throws IOException {
+        return maker.collect(timeline);
+    }
+
+    @Override
+    public void forget(TimelineId timeline) {
+        maker.forget(timeline);
+        cache.forget(timeline);
+    }
+}

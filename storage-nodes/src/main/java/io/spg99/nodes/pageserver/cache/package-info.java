@@ -1,0 +1,5 @@
+/** The Pageserver's disk cache of object storage. See docs/internals/page-service.md. */
+@NullMarked
+package io.spg99.nodes.pageserver.cache;
+
+import org.jspecify.annotations.NullMarked;

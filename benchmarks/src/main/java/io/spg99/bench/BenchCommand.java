@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
             IdleBench.class,
             ReadBench.class,
             RedoBench.class,
+            RemoteBench.class,
             StorageBench.class,
             StormBench.class,
             ThreadsBench.class,

@@ -9,6 +9,7 @@ abstract class Benchmark implements Runnable {
 
     @Override
     public final void run() {
+        checkOptions();
         try {
             Path directory = DevProcess.temporaryDirectory();
             try {
@@ -20,6 +21,9 @@ abstract class Benchmark implements Runnable {
             throw new IllegalStateException("the benchmark failed: " + e, e);
         }
     }
+
+    /** Throws picocli's {@code ParameterException} if an option has a value that cannot be measured. */
+    void checkOptions() {}
 
     /** Everything that is written lies in {@code directory}; what was started has ended. */
     abstract void measure(Path directory) throws Exception;

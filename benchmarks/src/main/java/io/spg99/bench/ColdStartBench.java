@@ -176,13 +176,7 @@ final class ColdStartBench extends Benchmark {
 
         /** Asleep for a while: what it has written is in a snapshot. */
         void awaitSnapshot() {
-            dev.api()
-                    .awaitDatabase(
-                            dev.get("tenant"),
-                            name,
-                            SNAPSHOT_LIMIT,
-                            json -> !json.path("snapshot_lsn").asText().isEmpty()
-                                    && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+            dev.api().awaitSnapshot(dev.get("tenant"), name, SNAPSHOT_LIMIT);
         }
 
         void stop() {

@@ -81,7 +81,7 @@ final class CrashBench extends Benchmark {
             int generation = before.generation();
             Map<String, double[]> then = ColdStartBench.phases(dev.api());
             ProcessHandle.of(victimPid(dev, before)).orElseThrow().destroyForcibly();
-            Duration took = heal(dev, generation);
+            Duration took = heal(dev, "INSERT INTO healed " + laterGeneration(generation));
             healed.add(took);
             System.out.printf(
                     "round %d: generation %d healed in %.0f ms, %.1f MB of WAL beyond the snapshot;%s%n",
@@ -123,14 +123,17 @@ final class CrashBench extends Benchmark {
         }
     }
 
-    private static Duration heal(DevProcess dev, int generation) throws InterruptedException {
+    /** A query for the current generation, which fails unless that is later than {@code crashed}. */
+    static String laterGeneration(int crashed) {
+        return "SELECT generation / (generation > " + crashed + ")::int FROM spg99.status";
+    }
+
+    /** Repeats a statement until it commits, and returns how long that took. */
+    static Duration heal(DevProcess dev, String sql) throws InterruptedException {
         long began = System.nanoTime();
         while (true) {
             try {
-                commit(
-                        dev,
-                        "INSERT INTO healed SELECT generation / (generation > " + generation
-                                + ")::int FROM spg99.status");
+                commit(dev, sql);
                 return Duration.ofNanos(System.nanoTime() - began);
             } catch (SQLException e) {
                 if (System.nanoTime() - began > HEAL_LIMIT.toNanos()) {

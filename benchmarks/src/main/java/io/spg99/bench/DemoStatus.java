@@ -19,6 +19,11 @@ record DemoStatus(JsonNode json) {
         return json.path("generation").asInt();
     }
 
+    /** Whether the Safekeepers hold all the WAL that they may, so that commits wait for a snapshot. */
+    boolean commitsWait() {
+        return json.path("last_error").asText().contains("commits wait");
+    }
+
     /** Bytes of WAL beyond the newest snapshot. */
     long snapshotLag() {
         String snapshot = json.path("snapshot_lsn").asText();

@@ -50,6 +50,11 @@ final class PgBench {
         run(List.of("--initialize", "--quiet", "--scale=" + scale), FILL_LIMIT);
     }
 
+    /** @param steps as for {@code --init-steps} */
+    void initialize(String steps) throws IOException {
+        run(List.of("--initialize", "--init-steps=" + steps), FILL_LIMIT);
+    }
+
     /** @param options which script, which protocol */
     Result run(int clients, Duration duration, List<String> options) throws IOException {
         Path logs = Files.createTempDirectory("spg99-pgbench-");

@@ -82,12 +82,7 @@ final class RedoBench extends Benchmark {
                 lags.stream().mapToLong(Long::longValue).max().orElse(0) / (double) (1 << 20));
         with.api().stop(with.get("tenant"), with.get("database"));
         long began = System.nanoTime();
-        with.api()
-                .awaitDatabase(
-                        with.get("tenant"),
-                        with.get("database"),
-                        CATCH_UP_LIMIT,
-                        json -> json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+        with.api().awaitSnapshot(with.get("tenant"), with.get("database"), CATCH_UP_LIMIT);
         System.out.printf("after the stop, the snapshot of all of it took %.1f s%n", (System.nanoTime() - began) / 1e9);
     }
 

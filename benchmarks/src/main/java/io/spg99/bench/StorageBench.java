@@ -105,13 +105,7 @@ final class StorageBench extends Benchmark {
 
     private static void stop(DevProcess dev) {
         dev.api().stop(dev.get("tenant"), dev.get("database"));
-        dev.api()
-                .awaitDatabase(
-                        dev.get("tenant"),
-                        dev.get("database"),
-                        SNAPSHOT_LIMIT,
-                        json -> !json.path("snapshot_lsn").asText().isEmpty()
-                                && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+        dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
     }
 
     private static TimelineId timeline(DevProcess dev) {

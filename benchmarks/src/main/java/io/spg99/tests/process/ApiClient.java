@@ -150,6 +150,16 @@ public final class ApiClient {
         return last;
     }
 
+    /** Waits until the newest snapshot contains all WAL of a stopped database. */
+    public void awaitSnapshot(String tenant, String database, Duration limit) {
+        awaitDatabase(
+                tenant,
+                database,
+                limit,
+                json -> !json.path("snapshot_lsn").asText().isEmpty()
+                        && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+    }
+
     /** Stops a database and waits until it is {@code stopped}. */
     public void stop(String tenant, String database) {
         post("/v2/tenants/" + tenant + "/dbs/" + database + "/stop", "");

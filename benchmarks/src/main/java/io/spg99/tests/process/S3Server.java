@@ -7,14 +7,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
-/** MinIO on a machine of its own, with one bucket: object storage as clusters have it. */
+/** MinIO with one bucket: object storage as clusters have it. */
 public final class S3Server implements AutoCloseable {
 
-    private static final String PROGRAM = "minio";
+    static final String PROGRAM = "minio";
     static final String BUCKET = "spg99";
     private static final String USER = "spg99";
     private static final int PORT = 9000;
@@ -44,23 +45,25 @@ public final class S3Server implements AutoCloseable {
                 "object storage: " + program.map(Path::toString).orElse("a directory, as there is no " + PROGRAM));
         return program.isEmpty()
                 ? Optional.empty()
-                : Optional.of(start(program.get(), machines.wrapper(machine), machines.address(machine), directory));
+                : Optional.of(
+                        start(program.get(), machines.wrapper(machine), machines.address(machine), PORT, directory));
     }
 
-    private static S3Server start(Path program, List<String> wrapper, String address, Path directory)
+    static S3Server start(Path program, List<String> wrapper, String address, int port, Path directory)
             throws IOException {
         // To MinIO a directory is a bucket.
         Files.createDirectories(directory.resolve(BUCKET));
         String password = UUID.randomUUID().toString();
         List<String> command = new ArrayList<>(wrapper);
-        command.addAll(List.of(program.toString(), "server", "--address", address + ":" + PORT, directory.toString()));
+        command.addAll(List.of(program.toString(), "server", "--address", address + ":" + port, directory.toString()));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolveSibling("minio.log").toFile());
         builder.environment().put("MINIO_ROOT_USER", USER);
         builder.environment().put("MINIO_ROOT_PASSWORD", password);
         builder.environment().put("MINIO_BROWSER", "off");
-        S3Server server = new S3Server(builder.start(), "http://" + address + ":" + PORT, password);
+        builder.environment().put("MINIO_UPDATE", "off");
+        S3Server server = new S3Server(builder.start(), "http://" + address + ":" + port, password);
         server.await();
         return server;
     }
@@ -86,6 +89,17 @@ public final class S3Server implements AutoCloseable {
                   s3 { endpoint = "%s", bucket = %s, access-key = %s, secret-key = "%s" }
                 }
                 """.formatted(endpoint, BUCKET, USER, password);
+    }
+
+    /** The same as environment variables, for a node that reaches this server at {@code proxy}. */
+    Map<String, String> environment(String proxy, String prefix) {
+        return Map.of(
+                "SPG99_OBJECT_STORAGE", "s3",
+                "SPG99_S3_ENDPOINT", proxy,
+                "SPG99_S3_BUCKET", BUCKET,
+                "SPG99_S3_PREFIX", prefix,
+                "SPG99_S3_ACCESS_KEY", USER,
+                "SPG99_S3_SECRET_KEY", password);
     }
 
     @Override

@@ -1,0 +1,206 @@
+package io.spg99.bench;
+
+import io.spg99.bench.RemoteWork.Result;
+import io.spg99.bench.RemoteWork.Row;
+import io.spg99.tests.process.FarBucket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * What a real bucket costs: the same work on a platform over a local directory and on platforms over a {@link
+ * FarBucket}, interleaved. The state without a Pageserver has a platform of its own, because a restart with another
+ * setting would compare a cold JVM with a warm one.
+ */
+@Command(
+        name = "remote",
+        description = "Wakes, reads and recovery over a distant S3 bucket, beside a local directory. Needs minio.",
+        mixinStandardHelpOptions = true)
+final class RemoteBench extends Benchmark {
+
+    /** With {@code --tpcb}, the database is this many times as large as the compute's cache. */
+    private static final int CACHES_PER_DATABASE = 4;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--scale",
+            defaultValue = "30",
+            description = "pgbench's scale; each unit is 15 MB (default: ${DEFAULT-VALUE}).")
+    private int scale;
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "3",
+            description = "Interleaved rounds (default: ${DEFAULT-VALUE}). The rows trips, select and crash get a third"
+                    + " of them.")
+    private int rounds;
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "What to measure: trips, first, wake, keys, scan, select, crash (default: all but first).")
+    private Set<Row> rows = EnumSet.complementOf(EnumSet.of(Row.FIRST));
+
+    @Option(
+            names = "--states",
+            split = ",",
+            paramLabel = "STATE",
+            description = "States of the Pageserver: warm, empty, down (default: all).")
+    private Set<RemoteState> states = EnumSet.complementOf(EnumSet.of(RemoteState.DIRECTORY));
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "10",
+            description = "Length of select-only, and of the load before a crash (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
+    @Option(
+            names = "--delay",
+            defaultValue = "25",
+            description = "Milliseconds that each request to the bucket waits (default: ${DEFAULT-VALUE}).")
+    private int delayMillis;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "10",
+            description = "Wakes of each platform before the first round (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
+
+    @Option(names = "--trace", description = "Print each request: its begin and end in ms, its size and its target.")
+    private boolean trace;
+
+    @Option(
+            names = "--tpcb",
+            arity = "0..1",
+            fallbackValue = "10",
+            paramLabel = "MINUTES",
+            description =
+                    "Instead of the rows, run TPC-B for this long (default: ${FALLBACK-VALUE}) in the first of the"
+                            + " states, on a database four times the compute's cache limit, and print the snapshot lag.")
+    private @Nullable Double tpcbMinutes;
+
+    /** By {@link RemoteState#platform}. */
+    private final Map<String, RemoteDatabase> databases = new LinkedHashMap<>();
+
+    @Override
+    void checkOptions() {
+        if (scale < 1 || rounds < 1 || seconds < 1 || delayMillis < 0 || (tpcbMinutes != null && tpcbMinutes < 0.1)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--scale, --rounds and --seconds must be at least 1, --tpcb at least 0.1, and --delay at least 0.");
+        }
+        if (states.contains(RemoteState.DIRECTORY)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--states takes warm, empty and down. The directory is always measured.");
+        }
+    }
+
+    @Override
+    void measure(Path directory) throws Exception {
+        List<RemoteState> overBucket = states.stream().sorted().toList();
+        try (FarBucket bucket = FarBucket.start(directory.resolve("s3"))) {
+            System.out.printf(
+                    "%d MB; the bucket has %d ms per request and %d MB/s per connection; files are in %s%n",
+                    megabytes(), delayMillis, FarBucket.BYTES_PER_SECOND / 1_000_000, directory);
+            try {
+                if (tpcbMinutes == null) {
+                    compare(directory, bucket, overBucket);
+                } else {
+                    write(directory, bucket, overBucket.getFirst(), Duration.ofSeconds(Math.round(tpcbMinutes * 60)));
+                }
+            } finally {
+                databases.values().forEach(RemoteDatabase::close);
+            }
+        }
+    }
+
+    private int megabytes() {
+        return scale * RemoteDatabase.MEGABYTES_PER_SCALE;
+    }
+
+    private void compare(Path directory, FarBucket bucket, List<RemoteState> overBucket) throws Exception {
+        List<RemoteState> all = Stream.concat(Stream.of(RemoteState.DIRECTORY), overBucket.stream())
+                .toList();
+        prepare(directory, bucket, all, List.of());
+        RemoteWork work = new RemoteWork(bucket, Duration.ofMillis(delayMillis), Duration.ofSeconds(seconds));
+        RemoteReport report = new RemoteReport();
+        // In the order of the enum: a crash changes the data, so it comes last.
+        for (Row row : EnumSet.copyOf(rows)) {
+            int times = EnumSet.of(Row.TRIPS, Row.SELECT, Row.CRASH).contains(row) ? Math.ceilDiv(rounds, 3) : rounds;
+            for (int round = 1; round <= times; round++) {
+                for (RemoteState state : row == Row.TRIPS ? overBucket : all) {
+                    Result result = work.measure(row, state, database(state), round / (times + 1.0));
+                    report.add(row, state, result);
+                    if (trace) {
+                        result.requests().forEach(request -> System.out.println(request.describe(result.began())));
+                    }
+                }
+            }
+        }
+        report.print(overBucket);
+    }
+
+    private void write(Path directory, FarBucket bucket, RemoteState state, Duration length) throws Exception {
+        int limit = Math.max(1, megabytes() / CACHES_PER_DATABASE);
+        prepare(directory, bucket, List.of(state), List.of("-Dspg99.compute.profiles.L1.cache-limit=" + limit + "MiB"));
+        if (state == RemoteState.EMPTY) {
+            database(state).emptyPageCache();
+        }
+        System.out.printf("TPC-B for %d s, %s, the compute caches %d MB%n", length.toSeconds(), state.label, limit);
+        RemoteWrites.measure(database(state), length);
+    }
+
+    /** Leaves a filled, sleeping database for each state. The bucket gets its delay only afterwards, to save time. */
+    private void prepare(Path directory, FarBucket bucket, List<RemoteState> all, List<String> settings)
+            throws Exception {
+        for (RemoteState state : all) {
+            databases.computeIfAbsent(
+                    state.platform(), name -> RemoteDatabase.start(directory, state, bucket, scale, settings));
+        }
+        System.out.println("filling " + databases.keySet());
+        List<Callable<RemoteDatabase>> fills = new ArrayList<>();
+        databases.values().forEach(database -> fills.add(() -> fillAndWarmUp(database)));
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            for (Future<RemoteDatabase> fill : threads.invokeAll(fills)) {
+                fill.get();
+            }
+        }
+        bucket.delay(Duration.ofMillis(delayMillis));
+    }
+
+    private RemoteDatabase fillAndWarmUp(RemoteDatabase database) throws Exception {
+        database.fill();
+        database.sleep();
+        for (int wake = 0; wake < warmUp; wake++) {
+            database.execute("SELECT abalance FROM pgbench_accounts WHERE aid = 1");
+            database.stop();
+        }
+        database.readEverything();
+        database.sleep();
+        return database;
+    }
+
+    private RemoteDatabase database(RemoteState state) {
+        return Objects.requireNonNull(databases.get(state.platform()));
+    }
+}

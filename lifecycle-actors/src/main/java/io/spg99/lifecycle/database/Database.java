@@ -192,6 +192,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Computes computes;
     private PoolsChild pools;
     private ClientDemand demand;
+    private StorageProgress storage;
     private StatementMonitor statements;
     private Handoff handoff;
     private Autoscaling autoscaling;
@@ -276,7 +277,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         pools = new PoolsChild(actor, spawner, () -> boot.accepting());
         SleepMaintenance maintenance = new SleepMaintenance(actor, computes);
         demand = new ClientDemand(actor, computes, pools, maintenance, meter);
-        StorageProgress storage = new StorageProgress(actor, computes, quorum);
+        storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog(), computes);
         handoff = new Handoff(actor, computes, pools, quorum);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
@@ -586,6 +587,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case LEAVE_DEADLINE -> stopping.isLeaving() ? Effect().stop() : ignoreStale(timer);
             case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> runNow(passivation::onDue);
+            case CHECK_PAGESERVER -> runNow(() -> storage.onCheckDue(database));
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
             case TELL_WAKE -> runNow(() -> projection.publish(database));

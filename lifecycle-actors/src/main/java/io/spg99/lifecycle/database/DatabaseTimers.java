@@ -34,6 +34,8 @@ final class DatabaseTimers {
         ERROR_PAUSE,
         /** The database has been stopped for long enough that its actor may leave memory. */
         PASSIVATE,
+        /** The timeline may have moved to another Pageserver, which must then learn where the WAL ends. */
+        CHECK_PAGESERVER,
         RESPAWN_POOLS,
         RESPAWN_QUORUM,
         /** The catalog must now be told of a wake, even if the wake is not over. */

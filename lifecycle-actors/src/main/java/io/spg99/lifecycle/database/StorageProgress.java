@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.Database.FromPageserver;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.pageserver.PageserverCommand;
@@ -10,6 +11,7 @@ import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -18,6 +20,9 @@ import org.apache.pekko.actor.typed.ActorRef;
  * the writer.
  */
 final class StorageProgress {
+
+    /** About the time that the cluster needs to notice a lost Pageserver. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     private final DatabaseContext actor;
     private final Computes computes;
@@ -28,6 +33,12 @@ final class StorageProgress {
 
     /** The quorum's last report of the WAL. */
     private Optional<QuorumEvent.Advanced> lastAdvance = Optional.empty();
+
+    /** The Pageserver that got that report last; empty if there was none. */
+    private Optional<ActorRef<PageserverCommand>> told = Optional.empty();
+
+    /** How often {@link #onCheckDue} has found that report without a snapshot. */
+    private long checks;
 
     StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
         this.actor = actor;
@@ -53,24 +64,61 @@ final class StorageProgress {
 
     /**
      * Tells the Pageserver where the WAL ends, and whether the database is booting: a snapshot that is due then waits,
-     * so that clients need not. A Pageserver that is unavailable is told the next time, or at the next start.
+     * so that clients need not.
      */
     void tellPageserver(Existing database) {
-        lastAdvance.ifPresent(advanced -> {
-            Base base = database.made();
-            actor.services()
-                    .pageservers()
-                    .of(base.timeline().timeline())
-                    .ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
-                            base.timeline(),
-                            base.image(),
-                            advanced.history(),
-                            advanced.end(),
-                            advanced.sources(),
-                            advanced.over(),
-                            database.lifecycle() == Lifecycle.BOOTING,
-                            pageserverReplies)));
-        });
+        checks = 0;
+        if (lastAdvance.isPresent()) {
+            tell(database, lastAdvance.get(), owner(database));
+        }
+    }
+
+    /**
+     * Repeats the last report while no snapshot contains its WAL. A Pageserver that has taken the timeline over gets
+     * it at once. The same Pageserver gets it again, at growing intervals, only if a generation ended there: no other
+     * report follows that one, and a repeated report of a running writer would mean that commits wait.
+     */
+    void onCheckDue(Existing database) {
+        if (!awaitsSnapshot(database)) {
+            return;
+        }
+        checks++;
+        Optional<ActorRef<PageserverCommand>> owner = owner(database);
+        QuorumEvent.Advanced advanced = lastAdvance.orElseThrow();
+        boolean repeatDue = advanced.over() && Long.bitCount(checks) == 1;
+        if (!owner.equals(told) || repeatDue) {
+            tell(database, advanced, owner);
+        } else {
+            actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+        }
+    }
+
+    private Optional<ActorRef<PageserverCommand>> owner(Existing database) {
+        return actor.services().pageservers().of(database.made().timeline().timeline());
+    }
+
+    private void tell(Existing database, QuorumEvent.Advanced advanced, Optional<ActorRef<PageserverCommand>> owner) {
+        Base base = database.made();
+        owner.ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
+                base.timeline(),
+                base.image(),
+                advanced.history(),
+                advanced.end(),
+                advanced.sources(),
+                advanced.over(),
+                database.lifecycle() == Lifecycle.BOOTING,
+                pageserverReplies)));
+        told = owner;
+        actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+    }
+
+    /** A report during a deletion would make a Pageserver write objects after it has answered {@code Forget}. */
+    private boolean awaitsSnapshot(Existing database) {
+        Lsn snapshotEnd = known(database).snapshotEnd().orElse(Lsn.ZERO);
+        return database.lifecycle() != Lifecycle.DELETING
+                && lastAdvance
+                        .filter(advanced -> advanced.end().isAfter(snapshotEnd))
+                        .isPresent();
     }
 
     /** Returns only what was reported since the actor recovered. */

@@ -85,6 +85,9 @@ final class World {
     final PersistenceTestKit journal;
     final TestProbe<QuorumCommand> quorum;
     final TestProbe<PageserverCommand> pageserver;
+    /** The Pageserver that owns the timeline: {@link #pageserver} unless a test changes it. */
+    final AtomicReference<Optional<ActorRef<PageserverCommand>>> owner;
+
     final TestProbe<GenerationCommand> generation;
     final TestProbe<PoolsCommand> pools;
     final TestProbe<ClusterSharding.ShardCommand> shard;
@@ -125,6 +128,7 @@ final class World {
         this.journal = PersistenceTestKit.create(kit.system());
         this.quorum = kit.createTestProbe();
         this.pageserver = kit.createTestProbe();
+        this.owner = new AtomicReference<>(Optional.of(pageserver.getRef()));
         this.generation = kit.createTestProbe();
         this.maintenance = kit.createTestProbe();
         this.pools = kit.createTestProbe();
@@ -138,7 +142,7 @@ final class World {
                 this::generation,
                 this::pools,
                 store,
-                timeline -> Optional.of(pageserver.getRef()),
+                timeline -> owner.get(),
                 catalog,
                 new ColdStarts(meters),
                 new HandoffMetrics(meters),

@@ -1,0 +1,134 @@
+package io.spg99.lifecycle.database;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.storage.pageserver.PageserverCommand;
+import io.spg99.storage.pageserver.PageserverCommand.Advance;
+import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** The last report of the WAL reaches the Pageserver that owns the timeline now. */
+class StorageProgressTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final Lsn END = new Lsn(5000);
+
+    private final World world = new World(KIT);
+    private final TestProbe<PageserverCommand> other = KIT.createTestProbe();
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private void report(boolean over) {
+        world.say(new QuorumEvent.Advanced(
+                2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), END, List.of(), over));
+    }
+
+    private Advance running() {
+        world.create();
+        world.wake(2);
+        report(false);
+        return world.pageserver.expectMessageClass(Advance.class);
+    }
+
+    private void stopped() {
+        world.create();
+        world.wake(2);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.accepted();
+        world.ended(2, "stopped");
+        world.expectState("stopped");
+        report(true);
+    }
+
+    /** Lets the actor check {@code count} times. */
+    private void checks(int count) {
+        for (int check = 0; check < count; check++) {
+            awaitMailbox();
+            world.timePasses(Duration.ofSeconds(5));
+        }
+        awaitMailbox();
+    }
+
+    /** The actor answers after it has handled all earlier messages, and so after it has set its timer. */
+    private void awaitMailbox() {
+        world.database.tell(new Database.Create(Samples.spec(world.id), world.replies.getRef()));
+        world.replies.receiveMessage();
+    }
+
+    private static void assertNothingSent(TestProbe<PageserverCommand> pageserver) {
+        pageserver.expectNoMessage(Duration.ofMillis(20));
+    }
+
+    @Test
+    void givenAWriter_whenItsTimelineMoves_thenOnlyTheNewPageserverIsToldAgain() {
+        Advance first = running();
+        checks(3);
+        world.owner.set(Optional.of(other.getRef()));
+        checks(3);
+        assertEquals(first, other.receiveMessage());
+        assertNothingSent(other);
+        assertNothingSent(world.pageserver);
+    }
+
+    @Test
+    void givenAWriter_whenItsPageserverWasUnreachable_thenItIsToldAgain() {
+        Advance first = running();
+        world.owner.set(Optional.empty());
+        checks(1);
+        world.owner.set(Optional.of(world.pageserver.getRef()));
+        checks(1);
+        assertEquals(first, world.pageserver.receiveMessage());
+    }
+
+    @Test
+    void givenAStopWithoutAPageserver_whenOneArrives_thenItIsTold() {
+        world.owner.set(Optional.empty());
+        stopped();
+        checks(2);
+        world.owner.set(Optional.of(other.getRef()));
+        checks(1);
+        assertEquals(END, other.expectMessageClass(Advance.class).end());
+    }
+
+    @Test
+    void givenAStop_whenNoSnapshotFollows_thenTheReportIsRepeatedAtGrowingIntervals() {
+        stopped();
+        checks(15);
+        // The report itself, and the checks 1, 2, 4 and 8.
+        world.pageserver.receiveSeveralMessages(5);
+        assertNothingSent(world.pageserver);
+    }
+
+    @Test
+    void givenASnapshotOfAllWal_whenTheTimelineMoves_thenNothingIsRepeated() {
+        Advance advance = running();
+        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), END, new Lsn(3000), 123));
+        world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
+        world.owner.set(Optional.of(other.getRef()));
+        checks(2);
+        assertNothingSent(other);
+    }
+
+    @Test
+    void givenADeletion_whenTheTimelineMoves_thenNothingIsRepeated() {
+        running();
+        world.database.tell(new Database.Delete(true, world.replies.getRef()));
+        world.accepted();
+        world.owner.set(Optional.of(other.getRef()));
+        checks(1);
+        assertNothingSent(other);
+    }
+}

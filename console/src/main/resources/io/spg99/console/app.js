@@ -23,6 +23,7 @@ const MENU = [
   { name: 'tenants', icon: 'M16 20v-2a4 4 0 0 0-4-4H6a4 4 0 0 0-4 4v2M9 10a4 4 0 1 0 0-8 4 4 0 0 0 0 8zm13 10v-2a4 4 0 0 0-3-3.9M16 2.1a4 4 0 0 1 0 7.8' },
   { name: 'keys', icon: 'M15 7a2 2 0 0 1 2 2m4 0a6 6 0 0 1-7.7 5.7L11 17H9v2H7v2H3v-3.6l6.3-6.3A6 6 0 1 1 21 9z' },
   { name: 'usage', icon: 'M4 20V10m5 10V4m5 16v-7m5 7V8' },
+  { name: 'page_reads', icon: 'M3 5h18v6H3zM3 13h18v6H3zM7 8h.01M7 16h.01' },
   { name: 'activity', icon: 'M3 12h4l3-8 4 16 3-8h4' },
 ];
 
@@ -55,6 +56,8 @@ function pageFor() {
       return new KeysPage();
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
+    case 'page_reads':
+      return new LaterPage(async () => new (await import('./storage.js')).StoragePage());
     case 'activity':
       return new ActivityPage();
     default:
@@ -139,7 +142,7 @@ function menuView() {
   return html`<nav aria-label="SPG99">
     <a class="brand" href="#/databases"><img src="/console/icon.svg" alt="" width="26" height="26" />SPG99</a>
     <div class="pages">
-      ${MENU.filter(({ name }) => name !== 'keys' || holder().scope !== 'tenant').map(
+      ${MENU.filter(({ name }) => !['keys', 'page_reads'].includes(name) || holder().scope !== 'tenant').map(
         ({ name, icon: path }) =>
           html`<a href="#/${name}" aria-current=${here === name ? 'page' : nothing}>${icon(path)}<span>${t(name)}</span></a>`,
       )}

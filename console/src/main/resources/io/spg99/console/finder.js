@@ -10,7 +10,7 @@ import { t } from './words.js';
 
 const SHOWN = 8;
 const WAIT_MS = 120;
-const PAGES = ['databases', 'tenants', 'keys', 'usage', 'activity'];
+const PAGES = ['databases', 'tenants', 'keys', 'usage', 'page_reads', 'activity'];
 
 export function openFinder() {
   const dialog = document.createElement('dialog');

@@ -36,6 +36,10 @@ const share = (hits, misses) => (step) => {
   return all > 0 ? Number(step[hits] ?? 0) / all : null;
 };
 
+/** @type {Read} */
+const blockWait = (step) =>
+  step.read_through_misses ? Number(step.read_through_wait_seconds) / step.read_through_misses : null;
+
 /** @type {{name: string, format: (value: number) => string, lines: {name: string, colour: string, limit?: boolean, read: Read}[]}[]} */
 const CHARTS = [
   {
@@ -88,6 +92,7 @@ const CHARTS = [
       { name: 'm_read_through', colour: 'busy', read: share('read_through_hits', 'read_through_misses') },
     ],
   },
+  { name: 'm_block_wait', format: millis, lines: [{ name: 'm_per_block', colour: 'accent', read: blockWait }] },
   { name: 'm_wal', format: bytes, lines: [{ name: 'm_written', colour: 'accent', read: perSecond('wal_bytes') }] },
   { name: 'm_storage', format: bytes, lines: [{ name: 'm_stored', colour: 'accent', read: largest('storage_bytes') }] },
   {

@@ -115,6 +115,7 @@
  * @property {number | null} buffer_reads
  * @property {number | null} read_through_hits
  * @property {number | null} read_through_misses
+ * @property {number | null} read_through_wait_seconds
  * @property {number | null} received_bytes
  * @property {number | null} sent_bytes
  * @property {number | null} storage_bytes

@@ -163,6 +163,10 @@ public final class Node {
         }
         Optional<ComputeRole> compute =
                 settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
+        if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
+            context.spawn(
+                    StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
+        }
         if (settings.has(Role.CONTROL) && tls) {
             control.startEarlyApi();
         }

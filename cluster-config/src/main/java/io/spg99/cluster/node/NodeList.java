@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -19,9 +20,11 @@ final class NodeList implements ClusterNodes {
     /** Members tell each other nothing of themselves but roles and a version: so a name travels as a role. */
     private static final String NAME = "name=";
 
+    private final ActorSystem<?> system;
     private final Cluster cluster;
 
     NodeList(ActorSystem<?> system) {
+        this.system = system;
         this.cluster = Cluster.get(system);
     }
 
@@ -37,6 +40,11 @@ final class NodeList implements ClusterNodes {
                 .map(member -> node(member, unreachable.contains(member)))
                 .sorted(Comparator.comparing(ClusterNode::name).thenComparing(ClusterNode::address))
                 .toList();
+    }
+
+    @Override
+    public CompletionStage<List<NodeStorage>> storage() {
+        return StorageReporter.askAll(system);
     }
 
     private static ClusterNode node(Member member, boolean isUnreachable) {

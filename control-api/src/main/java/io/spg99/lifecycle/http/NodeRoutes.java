@@ -72,6 +72,7 @@ final class NodeRoutes {
     List<Route> routes() {
         return List.of(
                 Route.of(HttpMethods.GET, "/v2/nodes", this::list).accountWide(),
+                Route.of(HttpMethods.GET, "/v2/nodes/storage", this::storage).accountWide(),
                 Route.of(HttpMethods.POST, "/v2/nodes/tokens", this::createToken)
                         .accountWide()
                         .needs(Permission.values())
@@ -83,6 +84,10 @@ final class NodeRoutes {
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", nodes.all())));
+    }
+
+    private CompletionStage<HttpResponse> storage(ApiRequest request) {
+        return nodes.storage().thenApply(items -> Responses.json(StatusCodes.OK, Map.of("items", items)));
     }
 
     /** Who has it may become a control node, which sees everything: so only those make one who do. */

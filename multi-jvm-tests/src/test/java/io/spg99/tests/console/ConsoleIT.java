@@ -294,6 +294,11 @@ class ConsoleIT {
         page("#/usage");
         browser.see(".figures dt", "CU hours");
         browser.see(".usage td", "demo / app");
+        page("#/page_reads");
+        browser.see(".storage th", "Page cache hit ratio");
+        browser.see(
+                ".storage td.name",
+                api.get("/v2/nodes").body().at("/items/0/name").asText());
         assertEquals(List.of(), browser.complaints());
     }
 

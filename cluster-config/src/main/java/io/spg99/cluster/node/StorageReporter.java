@@ -1,0 +1,101 @@
+package io.spg99.cluster.node;
+
+import io.micrometer.core.instrument.Measurement;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Statistic;
+import io.micrometer.core.instrument.Timer;
+import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+
+/**
+ * Runs on each node that uses object storage, and reports that node's metrics of the page cache, page reads and bucket
+ * requests to a control node. It has no state.
+ */
+final class StorageReporter {
+
+    private static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-storage-reporter");
+
+    /** A person waits for the answer, so a node that is slower is left out. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
+
+    record Request(ActorRef<Report> replyTo) implements NodeMessage {}
+
+    record Report(NodeStorage storage) implements NodeMessage {}
+
+    private StorageReporter() {}
+
+    static Behavior<Request> create(String node, MeterRegistry meters) {
+        return Behaviors.setup(context -> {
+            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
+            return Behaviors.receiveMessage(request -> {
+                request.replyTo().tell(new Report(read(node, meters)));
+                return Behaviors.same();
+            });
+        });
+    }
+
+    /** The reports of all nodes that answer in time, by name. */
+    static CompletionStage<List<NodeStorage>> askAll(ActorSystem<?> system) {
+        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
+                        system.receptionist(),
+                        replyTo -> Receptionist.find(KEY, replyTo),
+                        ANSWER_LIMIT,
+                        system.scheduler())
+                .thenCompose(listing -> {
+                    CompletionStage<Stream<NodeStorage>> all = CompletableFuture.completedStage(Stream.empty());
+                    for (ActorRef<Request> reporter : listing.getServiceInstances(KEY)) {
+                        all = all.thenCombine(ask(system, reporter), Stream::concat);
+                    }
+                    return all;
+                })
+                .thenApply(all ->
+                        all.sorted(Comparator.comparing(NodeStorage::name)).toList());
+    }
+
+    private static CompletionStage<Stream<NodeStorage>> ask(ActorSystem<?> system, ActorRef<Request> reporter) {
+        return AskPattern.<Request, Report>ask(reporter, Request::new, ANSWER_LIMIT, system.scheduler())
+                .handle((report, failure) -> failure == null ? Stream.of(report.storage()) : Stream.empty());
+    }
+
+    private static NodeStorage read(String node, MeterRegistry meters) {
+        return new NodeStorage(
+                node,
+                count(meters, "spg99.page.cache.reads", "result", "hit"),
+                count(meters, "spg99.page.cache.reads", "result", "miss"),
+                count(meters, "spg99.page.cache.bytes"),
+                count(meters, "spg99.page.cache.limit.bytes"),
+                count(meters, "spg99.page.reads", "source", "pageserver"),
+                readSeconds(meters, "pageserver"),
+                count(meters, "spg99.page.reads", "source", "bucket"),
+                readSeconds(meters, "bucket"),
+                count(meters, "spg99.object.storage.requests"));
+    }
+
+    /** The sum of all counters or gauges that match, or of the counts of such timers; 0 if there is none. */
+    private static long count(MeterRegistry meters, String name, String... tags) {
+        return (long) meters.find(name).tags(tags).meters().stream()
+                .flatMap(meter -> StreamSupport.stream(meter.measure().spliterator(), false))
+                .filter(value -> value.getStatistic() == Statistic.COUNT || value.getStatistic() == Statistic.VALUE)
+                .mapToDouble(Measurement::getValue)
+                .sum();
+    }
+
+    private static double readSeconds(MeterRegistry meters, String source) {
+        Timer timer = meters.find("spg99.page.reads").tag("source", source).timer();
+        return timer == null ? 0 : timer.totalTime(TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,109 @@
+// How the nodes read pages: the Pageservers' caches, the time of a read, and requests to object storage.
+
+import { html, nothing } from 'lit-html';
+import { get } from './api.js';
+import { count, milliseconds, size } from './format.js';
+import { failedView, loadingView, update } from './ui.js';
+import { language, t } from './words.js';
+
+/**
+ * @typedef {object} NodeStorage totals since the node started
+ * @property {string} name
+ * @property {number} cache_hits
+ * @property {number} cache_misses
+ * @property {number} cache_bytes
+ * @property {number} cache_limit_bytes
+ * @property {number} pageserver_reads
+ * @property {number} pageserver_read_seconds
+ * @property {number} bucket_reads
+ * @property {number} bucket_read_seconds
+ * @property {number} bucket_requests
+ */
+
+/** @typedef {(field: Exclude<keyof NodeStorage, 'name'>) => number} Sum adds one field over some nodes */
+
+const REFRESH_MS = 5000;
+
+/** @param {number} hits @param {number} misses */
+function hitRatio(hits, misses) {
+  const percent = new Intl.NumberFormat(language, { style: 'percent', maximumFractionDigits: 1 });
+  return hits + misses > 0 ? percent.format(hits / (hits + misses)) : '–';
+}
+
+/** @param {number} seconds @param {number} reads */
+function meanTime(seconds, reads) {
+  return reads > 0 ? `${milliseconds((1000 * seconds) / reads)} (${count(reads)})` : '–';
+}
+
+/** @type {{name: string, text: (sum: Sum) => string}[]} */
+const COLUMNS = [
+  { name: 'pages_hit_ratio', text: (sum) => hitRatio(sum('cache_hits'), sum('cache_misses')) },
+  {
+    name: 'pages_cache_size',
+    text: (sum) => (sum('cache_limit_bytes') ? `${size(sum('cache_bytes'))} / ${size(sum('cache_limit_bytes'))}` : '–'),
+  },
+  { name: 'pages_from_pageserver', text: (sum) => meanTime(sum('pageserver_read_seconds'), sum('pageserver_reads')) },
+  { name: 'pages_from_bucket', text: (sum) => meanTime(sum('bucket_read_seconds'), sum('bucket_reads')) },
+  { name: 'pages_requests', text: (sum) => count(sum('bucket_requests')) },
+];
+
+/** @param {string} title @param {NodeStorage[]} nodes */
+function rowView(title, nodes) {
+  /** @type {Sum} */
+  const sum = (field) => nodes.reduce((total, node) => total + node[field], 0);
+  return html`<tr>
+    <td class="name">${title}</td>
+    ${COLUMNS.map(({ text }) => html`<td>${text(sum)}</td>`)}
+  </tr>`;
+}
+
+export class StoragePage {
+  constructor() {
+    /** @type {NodeStorage[] | undefined} */
+    this.nodes = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    /** @type {ReturnType<typeof setInterval> | undefined} */
+    this.timer = undefined;
+  }
+
+  open() {
+    this.load();
+    this.timer = setInterval(() => this.load(), REFRESH_MS);
+  }
+
+  close() {
+    clearInterval(this.timer);
+  }
+
+  async load() {
+    try {
+      this.nodes = (await get('/v2/nodes/storage')).items;
+      this.problem = undefined;
+    } catch (error) {
+      this.problem = error;
+    }
+    update();
+  }
+
+  view() {
+    return html`<header class="title"><h1>${t('page_reads')}</h1></header>
+      ${this.problem ? failedView(this.problem, () => this.load()) : this.nodes ? tableView(this.nodes) : loadingView()}`;
+  }
+}
+
+/** @param {NodeStorage[]} nodes */
+function tableView(nodes) {
+  return html`<div class="storage" tabindex="0" role="region" aria-label=${t('page_reads')}>
+      <table class="list usage">
+        <thead>
+          <tr><th>${t('pages_node')}</th>${COLUMNS.map(({ name }) => html`<th>${t(name)}</th>`)}</tr>
+        </thead>
+        <tbody>
+          ${nodes.map((node) => rowView(node.name, [node]))}
+          ${nodes.length > 1 ? rowView(t('pages_all_nodes'), nodes) : nothing}
+        </tbody>
+      </table>
+    </div>
+    <p class="hint">${t('pages_hint')}</p>`;
+}

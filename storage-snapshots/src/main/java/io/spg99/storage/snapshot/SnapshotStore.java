@@ -38,10 +38,26 @@ public final class SnapshotStore {
 
     private final ObjectStore objects;
     private final TimelineId timeline;
+    private final IndexCache indexes;
 
+    /** A store with a cache of its own, which is empty. */
     public SnapshotStore(ObjectStore objects, TimelineId timeline) {
+        this(objects, timeline, new IndexCache());
+    }
+
+    /** @param indexes shared by the stores of a node, so that it reads each index once */
+    public SnapshotStore(ObjectStore objects, TimelineId timeline, IndexCache indexes) {
         this.objects = objects;
         this.timeline = timeline;
+        this.indexes = indexes;
+    }
+
+    IndexCache indexes() {
+        return indexes;
+    }
+
+    LayerIndex.Source indexOf(Layer layer) {
+        return new LayerIndex.Source(layerKey(layer.name()), timeline, layer.blocks(), layer.bytes());
     }
 
     ObjectStore objects() {
@@ -78,7 +94,7 @@ public final class SnapshotStore {
     }
 
     /** Names of all manifests, oldest first. */
-    List<String> names() throws IOException {
+    public List<String> names() throws IOException {
         String prefix = manifests();
         return objects.list(prefix).stream()
                 .map(key -> key.substring(prefix.length()))
@@ -95,7 +111,7 @@ public final class SnapshotStore {
     }
 
     /** @throws CorruptSnapshotException if neither the manifest nor its copy is what was written */
-    Manifest read(String name) throws IOException {
+    public Manifest read(String name) throws IOException {
         try {
             return read(manifests() + name, name);
         } catch (CorruptSnapshotException damaged) {
@@ -198,11 +214,11 @@ public final class SnapshotStore {
         objects.putIfAbsent(layerKey(layer.name()), content);
     }
 
-    static String name(Manifest manifest) {
+    public static String name(Manifest manifest) {
         return "%016X-%08X".formatted(manifest.end().value(), manifest.generation());
     }
 
-    String manifests() {
+    public String manifests() {
         return "timelines/" + timeline + "/snapshots/";
     }
 

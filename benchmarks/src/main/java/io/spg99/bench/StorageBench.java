@@ -162,7 +162,7 @@ final class StorageBench extends Benchmark {
         SnapshotReader reader = new SnapshotReader(store, manifest, noImage);
         Groups groups = new Groups();
         for (SnapshotFile file : manifest.files()) {
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : reader.runs(file)) {
                 if (run.layer() >= 0) {
                     reader.read(file, run.first(), run.count(), (first, count, bytes, offset) -> {
                         for (int i = 0; i < count; i++) {

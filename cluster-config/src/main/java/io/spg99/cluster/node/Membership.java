@@ -108,6 +108,7 @@ final class Membership {
         if (name != null) {
             roles.add(NodeList.roleOfName(name.toString()));
         }
+        roles.add(ManifestFormats.READS_VERSION_2);
         own.put("pekko.cluster.roles", roles);
         own.put("pekko.cluster.app-version", VERSION);
         own.put("pekko.remote.artery.canonical.hostname", settings.host());

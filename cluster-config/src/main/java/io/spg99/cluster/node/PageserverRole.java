@@ -31,7 +31,8 @@ final class PageserverRole {
                 ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native")),
                 node.settings().postgres().resolve("redo"),
                 settings,
-                Clock.systemUTC());
+                Clock.systemUTC(),
+                ManifestFormats.of(node));
         node.spawn(Pageserver.create(settings, worker, Clock.systemUTC()), "pageserver");
     }
 }

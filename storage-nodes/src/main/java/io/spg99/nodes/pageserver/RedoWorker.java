@@ -20,6 +20,7 @@ import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
 import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotReader;
@@ -49,6 +50,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,8 +79,10 @@ public final class RedoWorker implements SnapshotMaker {
     private final RedoDirectories directories;
     private final PageserverSettings settings;
     private final Clock clock;
+    private final Supplier<ManifestFormat> format;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
+    private final StoredBytes storedBytes = new StoredBytes();
 
     /** Of timelines whose last run did not end in time: for the next one. */
     private final Map<TimelineId, Duration> deadlines = new ConcurrentHashMap<>();
@@ -94,7 +98,25 @@ public final class RedoWorker implements SnapshotMaker {
      *                  there is removed
      * @param identity  for Safekeepers, which let it read what two of them have
      * @param library   empty where it was not built: each run brings all files of the snapshot before then
+     * @param format    asked for each snapshot
      */
+    public static RedoWorker open(
+            PostgresBinaries binaries,
+            OsUser user,
+            BaseFiles images,
+            ObjectStore objects,
+            TlsIdentity identity,
+            Optional<ReadThroughLibrary> library,
+            Path directory,
+            PageserverSettings settings,
+            Clock clock,
+            Supplier<ManifestFormat> format)
+            throws IOException {
+        RedoDirectories directories = RedoDirectories.open(directory, user);
+        return new RedoWorker(binaries, user, images, objects, identity, library, directories, settings, clock, format);
+    }
+
+    /** A worker for a platform on which every program reads all manifest versions. */
     public static RedoWorker open(
             PostgresBinaries binaries,
             OsUser user,
@@ -106,8 +128,17 @@ public final class RedoWorker implements SnapshotMaker {
             PageserverSettings settings,
             Clock clock)
             throws IOException {
-        RedoDirectories directories = RedoDirectories.open(directory, user);
-        return new RedoWorker(binaries, user, images, objects, identity, library, directories, settings, clock);
+        return open(
+                binaries,
+                user,
+                images,
+                objects,
+                identity,
+                library,
+                directory,
+                settings,
+                clock,
+                () -> ManifestFormat.VERSION_2_IF_LARGE);
     }
 
     private RedoWorker(
@@ -119,7 +150,8 @@ public final class RedoWorker implements SnapshotMaker {
             Optional<ReadThroughLibrary> library,
             RedoDirectories directories,
             PageserverSettings settings,
-            Clock clock) {
+            Clock clock,
+            Supplier<ManifestFormat> format) {
         this.binaries = binaries;
         this.user = user;
         this.images = images;
@@ -129,34 +161,50 @@ public final class RedoWorker implements SnapshotMaker {
         this.directories = directories;
         this.settings = settings;
         this.clock = clock;
+        this.format = format;
         readers.allowCoreThreadTimeOut(true);
     }
 
     @Override
     public Result advance(RedoJob job) throws IOException {
-        SnapshotStore store = new SnapshotStore(objects, job.base().timeline(), indexes);
-        return new Result(newest(job, store), store.storedBytes());
+        TimelineId timeline = job.base().timeline();
+        SnapshotStore store = new SnapshotStore(objects, timeline, indexes);
+        try {
+            Optional<Manifest> known = store.newest();
+            Lsn from = endOf(job, known);
+            Advanced advanced = from.isBefore(job.end()) ? advance(job, store, known) : new Advanced(known, 0);
+            long added = advanced.archivedBytes() + store.addedBytes();
+            return new Result(
+                    advanced.newest(), storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added));
+        } catch (IOException | RuntimeException e) {
+            // It is not known what the run has stored.
+            storedBytes.forget(timeline);
+            throw e;
+        }
     }
 
-    /** Made if need be. */
-    private Optional<Manifest> newest(RedoJob job, SnapshotStore store) throws IOException {
-        Optional<Manifest> newest = store.newest();
-        Lsn known = newest.map(Manifest::end).orElse(job.base().end());
-        if (!known.isBefore(job.end())) {
-            return newest;
-        }
+    private static Lsn endOf(RedoJob job, Optional<Manifest> snapshot) {
+        return snapshot.map(Manifest::end).orElse(job.base().end());
+    }
+
+    private record Advanced(Optional<Manifest> newest, long archivedBytes) {}
+
+    /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint. */
+    private Advanced advance(RedoJob job, SnapshotStore store, Optional<Manifest> newest) throws IOException {
         Path image = images.files(job.image());
         Manifest before =
                 newest.isPresent() ? newest.get() : DataDirectory.imageManifest(image, job.image(), job.base());
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
         try {
             WalRecordWalker records = fetch(job, before, fetched);
+            long archived = 0;
             WalArchiver.add(
                     archive(job), objects, fetched, job.history(), before.segmentSize(), before.walStart(), job.end());
-            // Without a checkpoint that is new there is nothing to do yet, and nothing has been done but this.
-            return records.checkpointEnd().isAfter(before.end())
-                    ? Optional.of(redo(job, store, new SnapshotReader(store, before, image), image, records, fetched))
-                    : newest;
+            if (!records.checkpointEnd().isAfter(before.end())) {
+                return new Advanced(newest, archived);
+            }
+            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, records, fetched);
+            return new Advanced(Optional.of(made), archived);
         } finally {
             FileTree.delete(fetched);
         }
@@ -213,8 +261,8 @@ public final class RedoWorker implements SnapshotMaker {
         }
         clear(pgWal);
         Files.deleteIfExists(pgdata.resolve("standby.signal"));
-        SnapshotBuilder.Target target =
-                new SnapshotBuilder.Target(history.last().generation(), control.redo(), end, clock, random.nextLong());
+        SnapshotBuilder.Target target = new SnapshotBuilder.Target(
+                history.last().generation(), control.redo(), end, clock, random.nextLong(), format.get());
         DataDirectory directory = new DataDirectory(pgdata);
         Set<String> names = directory.content().files().keySet();
         Manifest manifest = SnapshotBuilder.build(
@@ -231,24 +279,26 @@ public final class RedoWorker implements SnapshotMaker {
             throw new IOException("files are gone while they are read, nothing is published: timeline="
                     + job.base().timeline() + " directory=" + pgdata);
         }
-        if (!store.publish(manifest)) {
+        if (!store.publish(manifest, before)) {
             LOG.info("timeline={} snapshot={} exists already", job.base().timeline(), end);
         }
         LOG.info(
-                "timeline={} snapshot {} -> {}: generation={} files={} bytes={} layers={}",
+                "timeline={} snapshot {} -> {}: generation={} files={} bytes={} layers={} manifestVersion={}",
                 job.base().timeline(),
                 before.end(),
                 manifest.end(),
                 manifest.generation(),
                 manifest.files().size(),
                 manifest.size(),
-                manifest.layers().size());
+                manifest.layers().size(),
+                manifest.version());
         return manifest;
     }
 
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);
+        storedBytes.forget(timeline);
         SnapshotRetention.Collected collected = SnapshotRetention.collect(store, clock.millis(), settings.retention());
         if (!collected.deleted().isEmpty()) {
             LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());

@@ -187,7 +187,7 @@ public final class DataDirectory {
             // A new file is all zeros, and one that exists is the base image's.
             int there = allocate(file, user) ? SnapshotFile.ZEROS : SnapshotFile.IMAGE;
             int from = 0;
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : file.inlineRuns()) {
                 if (run.isIn(there)) {
                     missing.add(new FilePart(file, from, run.first() - from));
                     from = run.end();

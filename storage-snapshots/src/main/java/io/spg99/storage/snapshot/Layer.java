@@ -1,15 +1,21 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.wal.TimelineId;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * A layer as a manifest names it.
  *
- * @param name   last word of its key
- * @param blocks number of blocks in it, whoever refers to them
- * @param bytes  length of the object
+ * @param name           last word of its key
+ * @param blocks         number of blocks in it, whoever refers to them
+ * @param bytes          length of the object
+ * @param owner          the timeline that wrote it, which is part of its key and of its index's checksum; empty for the
+ *                       manifest's own timeline
+ * @param blocksInTables how many of its blocks the manifest's run tables refer to, so that compaction need not load
+ *                       them
  */
-public record Layer(String name, int blocks, long bytes) {
+public record Layer(String name, int blocks, long bytes, Optional<TimelineId> owner, int blocksInTables) {
 
     private static final Pattern NAME = Pattern.compile("[0-9A-F]{12}-[0-9A-F]{16}");
 
@@ -20,6 +26,19 @@ public record Layer(String name, int blocks, long bytes) {
         if (blocks < 1 || blocks > LayerFormat.MOST_BLOCKS || bytes < LayerFormat.HEADER + LayerFormat.tail(blocks)) {
             throw new IllegalArgumentException("not a layer: name=" + name + " blocks=" + blocks + " bytes=" + bytes);
         }
+        if (blocksInTables < 0 || blocksInTables > blocks) {
+            throw new IllegalArgumentException(
+                    "more blocks are in use than the layer has: name=" + name + " used=" + blocksInTables);
+        }
+    }
+
+    /** A layer of the manifest's own timeline that no run table refers to. */
+    public Layer(String name, int blocks, long bytes) {
+        this(name, blocks, bytes, Optional.empty(), 0);
+    }
+
+    Layer withBlocksInTables(int count) {
+        return count == blocksInTables ? this : new Layer(name, blocks, bytes, owner, count);
     }
 
     /** @param madeAtMillis when its writing began; {@code random} makes it unique */

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What is where in the layers of a manifest: the manifest the other way round. For any thread. Takes 8 bytes for each run, and a
- * sort of all of them.
+ * Which blocks are where in the layers of a manifest. It covers only the runs that the manifest itself contains, and
+ * takes 8 bytes for each and a sort of all of them. Thread-safe.
  */
 final class LayerContents {
 
@@ -27,8 +27,9 @@ final class LayerContents {
         int[] counts = new int[manifest.layers().size()];
         firstRuns = new int[files.size() + 1];
         for (int i = 0; i < files.size(); i++) {
-            firstRuns[i + 1] = Math.addExact(firstRuns[i], files.get(i).runs().size());
-            for (SnapshotFile.Run run : files.get(i).runs()) {
+            firstRuns[i + 1] =
+                    Math.addExact(firstRuns[i], files.get(i).inlineRuns().size());
+            for (SnapshotFile.Run run : files.get(i).inlineRuns()) {
                 if (run.layer() >= 0) {
                     counts[run.layer()]++;
                 }
@@ -38,7 +39,7 @@ final class LayerContents {
         Arrays.setAll(runs, layer -> new long[counts[layer]]);
         int number = 0;
         for (SnapshotFile file : files) {
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : file.inlineRuns()) {
                 if (run.layer() >= 0) {
                     long[] of = runs[run.layer()];
                     of[of.length - counts[run.layer()]--] = (long) run.position() << 32 | number;
@@ -63,7 +64,7 @@ final class LayerContents {
             int number = (int) of[next];
             int file = fileOf(number);
             SnapshotFile in = manifest.files().get(file);
-            SnapshotFile.Run run = in.runs().get(number - firstRuns[file]);
+            SnapshotFile.Run run = in.inlineRuns().get(number - firstRuns[file]);
             int from = Math.max(first, run.position());
             int to = Math.min(end, run.position() + run.count());
             Optional<RelationFile> relation = from < to ? RelationFile.parse(in.path()) : Optional.empty();

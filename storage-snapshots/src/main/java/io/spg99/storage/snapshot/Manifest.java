@@ -2,12 +2,8 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A snapshot: the complete state of a timeline's files at {@code end}. PostgreSQL started on them as a standby needs the WAL
@@ -20,7 +16,7 @@ import java.util.Set;
  * @param redo             where PostgreSQL begins to replay
  * @param end              end of the checkpoint record that was the target of redo; no byte here is newer
  * @param madeAtMillis     when it was made, in milliseconds since 1970
- * @param layers           those that {@code files} refer to
+ * @param layers           those that {@code files} refer to; a later snapshot keeps their order
  * @param directories      all of them, parents first
  * @param files            by path
  */
@@ -51,8 +47,11 @@ public record Manifest(
                 throw new IllegalArgumentException("files are not in order: path=" + file.path());
             }
             before = file.path();
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : file.inlineRuns()) {
                 requireInLayer(file, run, layers);
+            }
+            if (file.table().isPresent() && file.table().get().layers().end() > layers.size()) {
+                throw new IllegalArgumentException("run table refers to a layer that is missing: path=" + file.path());
             }
         }
     }
@@ -98,16 +97,35 @@ public record Manifest(
         return Optional.empty();
     }
 
-    Map<String, SnapshotFile> filesByPath() {
-        Map<String, SnapshotFile> byPath = new HashMap<>();
-        files.forEach(file -> byPath.put(file.path(), file));
-        return byPath;
+    /** The oldest version of the stored format that can express this manifest. */
+    public int version() {
+        return hasTables() || layers.stream().anyMatch(layer -> layer.owner().isPresent()) ? 2 : 1;
     }
 
-    Set<String> layerNames() {
-        Set<String> names = new HashSet<>();
-        layers.forEach(layer -> names.add(layer.name()));
-        return names;
+    boolean hasTables() {
+        return files.stream().anyMatch(file -> file.table().isPresent());
+    }
+
+    /** The objects that hold its run tables. */
+    List<TableObject> tableObjects() {
+        return files.stream()
+                .flatMap(file -> file.table().stream())
+                .map(StoredTable::object)
+                .distinct()
+                .toList();
+    }
+
+    /** For each layer, how many of its blocks the files refer to. */
+    int[] blocksInUse() {
+        int[] used = layers.stream().mapToInt(Layer::blocksInTables).toArray();
+        for (SnapshotFile file : files) {
+            for (SnapshotFile.Run run : file.inlineRuns()) {
+                if (run.layer() >= 0) {
+                    used[run.layer()] += run.count();
+                }
+            }
+        }
+        return used;
     }
 
     /** Bytes of all files. */

@@ -3,44 +3,90 @@ package io.spg99.storage.snapshot;
 import com.github.luben.zstd.Zstd;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
-import java.io.ByteArrayOutputStream;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
- * A manifest as bytes. Numbers are LEB128, positions in the WAL and identifiers 8 bytes little endian.
+ * A manifest as bytes. Numbers are LEB128, positions in the WAL and identifiers 8 bytes little endian. The parts in
+ * brackets exist only in version 2, which is written only if the manifest cannot be expressed in version 1.
  *
  * <pre>
- * magic u32 "SPGM", version u32, length of the body u32, CRC-32C of the compressed body u32, then the body as a zstd frame:
+ * magic u32 "SPGM", version u32, length of the body u32, CRC-32C of the compressed body u32,
+ * then the body as a zstd frame:
  *
  * timeline text, system identifier, segment size, image text, generation, redo, end, made at
- * layers       count, then each: name text, blocks, bytes
- * directories  count, then each: path
- * files        count, then each: path, size, number of runs, then each: count, layer + 2, position
- * path         how many characters it shares with the path before, the rest as text
- * text         length, ASCII
+ * [owners        count, then each: timeline text]
+ * layers         count, then each: name text, blocks, bytes [, owner, blocks that run tables refer to]
+ * [table objects count, then each: name text, bytes, owner]
+ * directories    count, then each: path
+ * files          count, then each: path, size, [0 or 1 + the number of its table object,] number of runs, then
+ *                without a run table, each run: count, layer + 2, position
+ *                [with one: offset, length, CRC-32C, blocks in layers, its {@link LayerSet} as length and bytes]
+ * owner          0 for this timeline, or 1 + the number in owners
+ * path           how many characters it shares with the path before, the rest as text
+ * text           length, ASCII
  * </pre>
  */
 final class ManifestCodec {
 
     private static final int MAGIC = 0x4D475053;
-    private static final int VERSION = 1;
     private static final int HEADER = 16;
     private static final int LEVEL = 3;
 
     /** Ten bytes per run: a database of a terabyte in single blocks. */
     private static final int LONGEST_BODY = 1 << 30;
 
-    private static final int LONGEST_TEXT = 255;
+    /**
+     * The beginning of a manifest, which names all its objects.
+     *
+     * @param manifest without directories and files
+     */
+    record Head(Manifest manifest, List<TableObject> tableObjects) {}
 
     private ManifestCodec() {}
 
     static byte[] encode(Manifest manifest) {
-        Out out = new Out();
+        int version = manifest.version();
+        BodyWriter out = new BodyWriter();
+        List<TableObject> tableObjects = manifest.tableObjects();
+        writeHead(out, manifest, tableObjects, version);
+        out.number(manifest.directories().size());
+        manifest.directories().forEach(out::path);
+        Map<TableObject, Integer> numbers = new HashMap<>();
+        tableObjects.forEach(object -> numbers.put(object, numbers.size() + 1));
+        out.number(manifest.files().size());
+        for (SnapshotFile file : manifest.files()) {
+            out.path(file.path());
+            out.number(file.size());
+            if (version > 1) {
+                out.number(
+                        file.table().map(table -> numbers.get(table.object())).orElse(0));
+            }
+            writeRuns(out, file);
+        }
+        byte[] body = out.toByteArray();
+        if (body.length > LONGEST_BODY) {
+            throw new IllegalArgumentException(
+                    "manifest is too long to be read again: version=" + version + " bytes=" + body.length);
+        }
+        byte[] compressed = Zstd.compress(body, LEVEL);
+        return LayerFormat.buffer(HEADER + compressed.length)
+                .putInt(MAGIC)
+                .putInt(version)
+                .putInt(body.length)
+                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
+                .put(compressed)
+                .array();
+    }
+
+    private static void writeHead(BodyWriter out, Manifest manifest, List<TableObject> tableObjects, int version) {
         out.text(manifest.timeline().value());
         out.fixed(manifest.systemIdentifier());
         out.number(manifest.segmentSize());
@@ -49,39 +95,67 @@ final class ManifestCodec {
         out.fixed(manifest.redo().value());
         out.fixed(manifest.end().value());
         out.fixed(manifest.madeAtMillis());
+        List<TimelineId> owners = Stream.concat(
+                        manifest.layers().stream().map(Layer::owner),
+                        tableObjects.stream().map(TableObject::owner))
+                .flatMap(Optional::stream)
+                .distinct()
+                .toList();
+        if (version > 1) {
+            out.number(owners.size());
+            owners.forEach(owner -> out.text(owner.value()));
+        }
         out.number(manifest.layers().size());
         for (Layer layer : manifest.layers()) {
             out.text(layer.name());
             out.number(layer.blocks());
             out.number(layer.bytes());
-        }
-        out.number(manifest.directories().size());
-        manifest.directories().forEach(out::path);
-        out.number(manifest.files().size());
-        for (SnapshotFile file : manifest.files()) {
-            out.path(file.path());
-            out.number(file.size());
-            out.number(file.runs().size());
-            for (SnapshotFile.Run run : file.runs()) {
-                out.number(run.count());
-                out.number(run.layer() - (long) SnapshotFile.ZEROS);
-                out.number(run.position());
+            if (version > 1) {
+                out.number(layer.owner().map(owners::indexOf).orElse(-1) + 1L);
+                out.number(layer.blocksInTables());
             }
         }
-        byte[] body = out.bytes.toByteArray();
-        byte[] compressed = Zstd.compress(body, LEVEL);
-        return LayerFormat.buffer(HEADER + compressed.length)
-                .putInt(MAGIC)
-                .putInt(VERSION)
-                .putInt(body.length)
-                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
-                .put(compressed)
-                .array();
+        if (version > 1) {
+            out.number(tableObjects.size());
+            for (TableObject object : tableObjects) {
+                out.text(object.name());
+                out.number(object.bytes());
+                out.number(object.owner().map(owners::indexOf).orElse(-1) + 1L);
+            }
+        }
+    }
+
+    private static void writeRuns(BodyWriter out, SnapshotFile file) {
+        out.number(file.runCount());
+        for (SnapshotFile.Run run : file.inlineRuns()) {
+            out.number(run.count());
+            out.number(run.layer() - (long) SnapshotFile.ZEROS);
+            out.number(run.position());
+        }
+        file.table().ifPresent(table -> {
+            out.number(table.offset());
+            out.number(table.length());
+            out.signed(table.checksum());
+            out.number(table.storedBlocks());
+            table.layers().writeTo(out);
+        });
     }
 
     /** @param object name to report if this is no manifest, whole and unchanged */
     static Manifest decode(String object, byte[] bytes) throws CorruptSnapshotException {
-        if (bytes.length < HEADER) {
+        int version = verify(object, bytes);
+        return parse(object, bytes, in -> readRest(in, readHead(in, version), version));
+    }
+
+    /** Like {@link #decode}, but it does not decode the files. */
+    static Head decodeHead(String object, byte[] bytes) throws CorruptSnapshotException {
+        int version = verify(object, bytes);
+        return parse(object, bytes, in -> readHead(in, version));
+    }
+
+    /** Returns the version. */
+    private static int verify(String object, byte[] bytes) throws CorruptSnapshotException {
+        if (bytes.length <= HEADER) {
             throw new CorruptSnapshotException(object, "it is too short: bytes=" + bytes.length);
         }
         ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -89,9 +163,9 @@ final class ManifestCodec {
         int version = in.getInt();
         int length = in.getInt();
         int checksum = in.getInt();
-        if (magic != MAGIC || version != VERSION || length < 0 || length > LONGEST_BODY) {
+        if (magic != MAGIC || version < 1 || version > 2) {
             throw new CorruptSnapshotException(
-                    object, "not a manifest of version %d: magic=%x version=%d".formatted(VERSION, magic, version));
+                    object, "not a manifest of version 1 or 2: magic=%x version=%d".formatted(magic, version));
         }
         int compressed = bytes.length - HEADER;
         if (LayerFormat.crc(bytes, HEADER, compressed) != checksum) {
@@ -101,46 +175,45 @@ final class ManifestCodec {
         if (Zstd.getFrameContentSize(bytes, HEADER, compressed) != length) {
             throw new CorruptSnapshotException(object, "its length is wrong");
         }
-        byte[] body = new byte[length];
-        long size = Zstd.decompressByteArray(body, 0, length, bytes, HEADER, compressed);
-        if (size != length) {
-            throw new CorruptSnapshotException(object, "expectedBytes=" + length + " actual=" + size);
-        }
-        try {
-            return decodeBody(new In(ByteBuffer.wrap(body).order(ByteOrder.LITTLE_ENDIAN)));
-        } catch (BufferUnderflowException | IllegalArgumentException | ArithmeticException e) {
-            CorruptSnapshotException corrupt =
-                    new CorruptSnapshotException(object, "it is malformed: " + e.getMessage());
-            corrupt.initCause(e);
-            throw corrupt;
-        }
+        return version;
     }
 
-    private static Manifest decodeBody(In in) {
+    private static <T> T parse(String object, byte[] bytes, Function<BodyReader, T> parser)
+            throws CorruptSnapshotException {
+        return BodyReader.parse(object, bytes, HEADER, LONGEST_BODY, parser);
+    }
+
+    private static Head readHead(BodyReader in, int version) {
         TimelineId timeline = new TimelineId(in.text());
-        long systemIdentifier = in.bytes.getLong();
+        long systemIdentifier = in.fixed();
         int segmentSize = in.integer();
         String image = in.text();
         int generation = in.integer();
-        Lsn redo = new Lsn(in.bytes.getLong());
-        Lsn end = new Lsn(in.bytes.getLong());
-        long madeAtMillis = in.bytes.getLong();
+        Lsn redo = new Lsn(in.fixed());
+        Lsn end = new Lsn(in.fixed());
+        long madeAtMillis = in.fixed();
+        List<Optional<TimelineId>> owners = new ArrayList<>();
+        owners.add(Optional.empty());
+        for (int count = version > 1 ? in.count() : 0; count > 0; count--) {
+            owners.add(Optional.of(new TimelineId(in.text())));
+        }
         List<Layer> layers = new ArrayList<>();
         for (int count = in.count(); count > 0; count--) {
-            layers.add(new Layer(in.text(), in.integer(), in.number()));
+            layers.add(
+                    version > 1
+                            ? new Layer(
+                                    in.text(),
+                                    in.integer(),
+                                    in.number(),
+                                    owners.get(in.upTo(owners.size() - 1)),
+                                    in.integer())
+                            : new Layer(in.text(), in.integer(), in.number()));
         }
-        List<String> directories = new ArrayList<>();
-        for (int count = in.count(); count > 0; count--) {
-            directories.add(in.path());
+        List<TableObject> tableObjects = new ArrayList<>();
+        for (int count = version > 1 ? in.count() : 0; count > 0; count--) {
+            tableObjects.add(new TableObject(in.text(), in.integer(), owners.get(in.upTo(owners.size() - 1))));
         }
-        List<SnapshotFile> files = new ArrayList<>();
-        for (int count = in.count(); count > 0; count--) {
-            files.add(new SnapshotFile(in.path(), in.number(), runs(in)));
-        }
-        if (in.bytes.hasRemaining()) {
-            throw new IllegalArgumentException("bytes left over: count=" + in.bytes.remaining());
-        }
-        return new Manifest(
+        Manifest manifest = new Manifest(
                 timeline,
                 systemIdentifier,
                 segmentSize,
@@ -150,11 +223,60 @@ final class ManifestCodec {
                 end,
                 madeAtMillis,
                 layers,
+                List.of(),
+                List.of());
+        return new Head(manifest, tableObjects);
+    }
+
+    private static Manifest readRest(BodyReader in, Head head, int version) {
+        List<String> directories = new ArrayList<>();
+        for (int count = in.count(); count > 0; count--) {
+            directories.add(in.path());
+            // Checked at once, because each path can repeat the one before it for two bytes.
+            SnapshotFile.requirePath(directories.getLast());
+        }
+        List<SnapshotFile> files = new ArrayList<>();
+        for (int count = in.count(); count > 0; count--) {
+            String path = in.path();
+            long size = in.number();
+            int object = version > 1 ? in.upTo(head.tableObjects().size()) : 0;
+            files.add(
+                    object == 0
+                            ? new SnapshotFile(path, size, readRuns(in))
+                            : new SnapshotFile(
+                                    path,
+                                    size,
+                                    readTable(in, head.tableObjects().get(object - 1))));
+        }
+        in.requireEnd();
+        Manifest start = head.manifest();
+        return new Manifest(
+                start.timeline(),
+                start.systemIdentifier(),
+                start.segmentSize(),
+                start.image(),
+                start.generation(),
+                start.redo(),
+                start.end(),
+                start.madeAtMillis(),
+                start.layers(),
                 directories,
                 files);
     }
 
-    private static List<SnapshotFile.Run> runs(In in) {
+    private static StoredTable readTable(BodyReader in, TableObject object) {
+        int runs = in.integer();
+        return new StoredTable(
+                object,
+                in.integer(),
+                in.integer(),
+                Math.toIntExact(in.signed()),
+                runs,
+                in.integer(),
+                new LayerSet(in.bytes()));
+    }
+
+    private static List<SnapshotFile.Run> readRuns(BodyReader in) {
         int count = in.count();
         List<SnapshotFile.Run> runs = new ArrayList<>(count);
         int first = 0;
@@ -165,94 +287,5 @@ final class ManifestCodec {
             first = Math.addExact(first, blocks);
         }
         return runs;
-    }
-
-    private static final class Out {
-        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        private String before = "";
-
-        void number(long value) {
-            long rest = value;
-            while ((rest & ~0x7FL) != 0) {
-                bytes.write((int) ((rest & 0x7F) | 0x80));
-                rest >>>= 7;
-            }
-            bytes.write((int) rest);
-        }
-
-        void fixed(long value) {
-            bytes.writeBytes(LayerFormat.buffer(Long.BYTES).putLong(value).array());
-        }
-
-        void text(String value) {
-            if (value.length() > LONGEST_TEXT) {
-                throw new IllegalArgumentException("text is too long: length=" + value.length());
-            }
-            number(value.length());
-            bytes.writeBytes(value.getBytes(StandardCharsets.US_ASCII));
-        }
-
-        void path(String path) {
-            int shared = 0;
-            while (shared < Math.min(path.length(), before.length()) && path.charAt(shared) == before.charAt(shared)) {
-                shared++;
-            }
-            number(shared);
-            text(path.substring(shared));
-            before = path;
-        }
-    }
-
-    private static final class In {
-        private final ByteBuffer bytes;
-        private String before = "";
-
-        In(ByteBuffer bytes) {
-            this.bytes = bytes;
-        }
-
-        long number() {
-            long value = 0;
-            for (int shift = 0; shift < Long.SIZE; shift += 7) {
-                byte next = bytes.get();
-                value |= (next & 0x7FL) << shift;
-                if (next >= 0) {
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("a number has no end");
-        }
-
-        int integer() {
-            return Math.toIntExact(number());
-        }
-
-        /** A number of things of at least one byte each: no more memory is asked for than there are bytes. */
-        int count() {
-            int count = integer();
-            if (count < 0 || count > bytes.remaining()) {
-                throw new IllegalArgumentException("count out of bounds: count=" + count);
-            }
-            return count;
-        }
-
-        String text() {
-            int length = count();
-            if (length > LONGEST_TEXT) {
-                throw new IllegalArgumentException("text is too long: length=" + length);
-            }
-            byte[] text = new byte[length];
-            bytes.get(text);
-            return new String(text, StandardCharsets.US_ASCII);
-        }
-
-        String path() {
-            int shared = integer();
-            if (shared < 0 || shared > before.length()) {
-                throw new IllegalArgumentException("shared part of a path out of bounds: length=" + shared);
-            }
-            before = before.substring(0, shared) + text();
-            return before;
-        }
     }
 }

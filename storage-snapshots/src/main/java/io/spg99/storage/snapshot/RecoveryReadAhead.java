@@ -7,6 +7,7 @@ import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -50,7 +51,7 @@ public final class RecoveryReadAhead {
                 LOG.debug("what recovery reads could not be fetched ahead: directory={}", wal.directory(), e);
                 return null;
             });
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             LOG.debug("WAL cannot be read ahead: directory={}", wal.directory(), e);
         }
     }

@@ -36,12 +36,14 @@ final class ScatteredRead {
     /** By layer, and by group in that. */
     private final Map<Integer, NavigableMap<Integer, List<Part>>> wanted = new TreeMap<>();
 
+    private final ObjectStore objects;
     private final OpenLayers layers;
     private final byte[] result;
     private int groups;
 
     /** @param result where {@link #read} puts the blocks */
-    ScatteredRead(OpenLayers layers, byte[] result) {
+    ScatteredRead(ObjectStore objects, OpenLayers layers, byte[] result) {
+        this.objects = objects;
         this.layers = layers;
         this.result = result;
     }
@@ -77,13 +79,13 @@ final class ScatteredRead {
      * @param keepUpTo a read of at most this many groups leaves them in the cache of decompressed groups
      * @throws CorruptSnapshotException if a group that is wanted is not what was written
      */
-    void read(ObjectStore objects, int keepUpTo) throws IOException {
+    void read(int keepUpTo) throws IOException {
         boolean keep = groups <= keepUpTo;
         List<Stretch> batch = new ArrayList<>();
         long bytes = 0;
         for (Stretch stretch : stretches()) {
             if (bytes + stretch.range().length() > BYTES_AT_ONCE) {
-                read(objects, batch, keep);
+                read(batch, keep);
                 batch.clear();
                 bytes = 0;
             }
@@ -91,7 +93,7 @@ final class ScatteredRead {
             bytes += stretch.range().length();
         }
         if (!batch.isEmpty()) {
-            read(objects, batch, keep);
+            read(batch, keep);
         }
     }
 
@@ -122,13 +124,13 @@ final class ScatteredRead {
         return last;
     }
 
-    private void read(ObjectStore objects, List<Stretch> batch, boolean keep) throws IOException {
+    private void read(List<Stretch> batch, boolean keep) throws IOException {
         List<byte[]> stored = objects.read(batch.stream().map(Stretch::range).toList());
         byte[] blocks = new byte[LayerFormat.GROUP * Blocks.SIZE];
         for (int i = 0; i < batch.size(); i++) {
             Stretch stretch = batch.get(i);
             for (Map.Entry<Integer, List<Part>> group : stretch.groups().entrySet()) {
-                decompress(objects, stretch, stored.get(i), group.getKey(), blocks);
+                decompress(stretch, stored.get(i), group.getKey(), blocks);
                 group.getValue().forEach(part -> copy(blocks, part));
                 if (keep) {
                     layers.keepGroup(stretch.layer(), group.getKey(), blocks.clone());
@@ -137,8 +139,7 @@ final class ScatteredRead {
         }
     }
 
-    private static void decompress(ObjectStore objects, Stretch stretch, byte[] stored, int group, byte[] into)
-            throws IOException {
+    private void decompress(Stretch stretch, byte[] stored, int group, byte[] into) throws IOException {
         try {
             stretch.index().decompress(group, stored, stretch.range().offset(), into);
         } catch (CorruptSnapshotException e) {

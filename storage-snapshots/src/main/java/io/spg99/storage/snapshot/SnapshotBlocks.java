@@ -45,13 +45,20 @@ public final class SnapshotBlocks implements BlockSource {
         return snapshot.manifest()
                 .file(relation.path())
                 .filter(file -> block < file.blocks())
-                .map(file -> together(relation, file, block))
+                // A run table that is not in memory is loaded by the read that follows.
+                .flatMap(file -> snapshot.tables().peek(file).map(runs -> together(relation, file, runs, block)))
                 .orElseGet(() -> List.of(new BlockRange(relation, block, 1)));
     }
 
-    private List<BlockRange> together(RelationFile relation, SnapshotFile file, int block) {
-        SnapshotFile.Run run = file.groupAround(block);
-        LayerContents known = run.layer() < 0 || run.count() == LayerFormat.GROUP ? null : contents();
+    private List<BlockRange> together(RelationFile relation, SnapshotFile file, FileRuns runs, int block) {
+        SnapshotFile.Run run = runs.groupAround(block);
+        boolean shared = run.layer() >= 0 && run.count() < LayerFormat.GROUP;
+        if (shared && file.table().isPresent()) {
+            return runs.inGroupOf(block).stream()
+                    .map(near -> new BlockRange(relation, near.first(), near.count()))
+                    .toList();
+        }
+        LayerContents known = shared ? contents() : null;
         return known == null
                 ? List.of(new BlockRange(relation, run.first(), run.count()))
                 : known.group(run.layer(), run.position() / LayerFormat.GROUP);

@@ -1,89 +1,87 @@
 package io.spg99.storage.snapshot;
 
 import io.spg99.storage.readthrough.ReadThrough;
-import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.SnapshotFile.Run;
 import io.spg99.storage.wal.Lsn;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Makes the next snapshot of a data directory: what differs from the snapshot before goes into a new layer. Of files that are
- * read through that is what was written; of all others blocks are compared, not times, which only tell which files need no look.
- * On the way old layers are merged into the new one: those
- * of which less than half is still in use, so that object storage never holds more than twice what is, and the smallest ones
- * when they are many. For one thread and one snapshot; blocks.
+ * Makes the next snapshot of a data directory. It counts what the changes leave of each old layer, lets
+ * {@link Compaction} choose blocks to copy, and writes changed and copied blocks to new layers in the order of the
+ * files. It neither loads nor writes the run table of a file that it does not change. For one thread and one snapshot;
+ * blocks.
  */
 public final class SnapshotBuilder {
 
-    /** Layers of one snapshot: a reader opens each of them once, and a manifest is smaller with fewer. */
-    static final int MOST_LAYERS = 24;
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
 
-    /** What is left of them when they were too many: so that not every snapshot has to merge some. */
-    private static final int FEW_LAYERS = MOST_LAYERS / 2;
+    private static final byte[] ZEROS = new byte[Blocks.SIZE];
 
-    /** Blocks compared at once, 2 MB. */
-    private static final int CHUNK = 256;
-
-    private final SnapshotStore store;
     private final SnapshotReader before;
-    private final Target target;
-    private final Path scratch;
-
-    /** The new layer's index until the end: it follows those of the snapshot before. */
-    private final int added;
-
-    private final LayerWriter layer;
+    private final DirectoryChanges changes;
+    private final SnapshotLimits limits;
+    private final NewLayers layers;
+    private final NewManifest manifest;
 
     /**
      * Which state the directory is in.
      *
      * @param redo   as in its {@code pg_control}
-     * @param clock  asked when the layer is complete: what is not published yet must not look old while it is being made
-     * @param random makes the layer's name unique
+     * @param clock  asked for each new object, so that nothing looks old while it is being made
+     * @param random makes the names of the new objects unique
      */
-    public record Target(int generation, Lsn redo, Lsn end, Clock clock, long random) {}
+    public record Target(int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format) {
 
-    private SnapshotBuilder(SnapshotStore store, SnapshotReader before, Target target, Path scratch)
-            throws IOException {
-        this.store = store;
+        /** A target that keeps the version of the previous manifest. */
+        public Target(int generation, Lsn redo, Lsn end, Clock clock, long random) {
+            this(generation, redo, end, clock, random, ManifestFormat.UNCHANGED);
+        }
+
+        /** Names for the new objects. */
+        Supplier<String> names() {
+            AtomicLong next = new AtomicLong(random);
+            return () -> Layer.name(clock.millis(), next.getAndIncrement());
+        }
+    }
+
+    private SnapshotBuilder(
+            SnapshotReader before,
+            DirectoryChanges changes,
+            SnapshotLimits limits,
+            NewLayers layers,
+            NewManifest manifest) {
         this.before = before;
-        this.target = target;
-        this.scratch = scratch;
-        this.added = before.manifest().layers().size();
-        this.layer = new LayerWriter(
-                store.timeline(),
-                new BufferedOutputStream(
-                        Files.newOutputStream(scratch, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)));
+        this.changes = changes;
+        this.limits = limits;
+        this.layers = layers;
+        this.manifest = manifest;
     }
 
     /**
-     * Compares and writes the layer. The snapshot becomes real with {@link SnapshotStore#publish}.
+     * Stores the new layers and run tables. The snapshot becomes real with {@link SnapshotStore#publish}.
      *
      * @param before    the snapshot that the directory was made from, see {@link DataDirectory#hydrate} and
      *                  {@link SoftBasebackup#lay}
      * @param untouched the directory's content at that time
      * @param through   its agent, if it is read through; no server runs there any more
-     * @param scratch   name for a temporary file, removed again
+     * @param scratch   name for a temporary file of at most one layer, removed again
      */
     public static Manifest build(
             SnapshotStore store,
@@ -94,263 +92,174 @@ public final class SnapshotBuilder {
             Target target,
             Path scratch)
             throws IOException {
-        try {
-            SnapshotBuilder builder = new SnapshotBuilder(store, before, target, scratch);
-            try (LayerWriter writing = builder.layer) {
-                return builder.build(directory, untouched, through, writing);
-            }
-        } finally {
-            Files.deleteIfExists(scratch);
-        }
+        DirectoryChanges changes = DirectoryChanges.find(before, directory, untouched, through);
+        return build(store, before, changes, target, scratch, SnapshotLimits.DEFAULT);
     }
 
-    private Manifest build(
-            DataDirectory directory,
-            DataDirectory.Content untouched,
-            Optional<ReadThrough> through,
-            LayerWriter writing)
+    static Manifest build(
+            SnapshotStore store,
+            SnapshotReader before,
+            DirectoryChanges changes,
+            Target target,
+            Path scratch,
+            SnapshotLimits limits)
             throws IOException {
-        Map<String, SnapshotFile> old = before.manifest().filesByPath();
-        // In order of paths. Asked first: what is absent now is as it was, even if it is being made.
-        SortedMap<String, SnapshotFile> files = new TreeMap<>();
-        for (RelationFile absent : through.map(ReadThrough::absent).orElse(List.of())) {
-            files.put(absent.path(), Objects.requireNonNull(old.get(absent.path())));
+        Supplier<String> names = target.names();
+        boolean withTables = switch (target.format()) {
+            case VERSION_1 -> false;
+            case UNCHANGED -> before.manifest().hasTables();
+            case VERSION_2_IF_LARGE -> before.manifest().hasTables() || isLarge(changes, limits);
+        };
+        NewManifest manifest = new NewManifest(store, before.manifest(), withTables, limits, names);
+        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch)) {
+            new SnapshotBuilder(before, changes, limits, layers, manifest).writeFiles();
+            return manifest.finish(target, changes.directories(), layers.finish());
         }
-        DataDirectory.Content content = directory.content();
-        for (Map.Entry<String, DataDirectory.Stamp> entry : content.files().entrySet()) {
-            String path = entry.getKey();
-            DataDirectory.Stamp stamp = entry.getValue();
-            SnapshotFile known = old.get(path);
-            if (known != null && stamp.equals(untouched.files().get(path))) {
-                files.put(path, known);
-            } else if (!files.containsKey(path)) {
-                Optional<BitSet> changed =
-                        through.flatMap(agent -> RelationFile.parse(path).flatMap(agent::changed));
-                Path file = directory.root().resolve(path);
-                files.put(
-                        path,
-                        known != null && changed.isPresent()
-                                ? take(file, stamp.size(), known, changed.get())
-                                : compare(file, path, stamp.size(), known));
-            }
-        }
-        List<SnapshotFile> merged = merge(List.copyOf(files.values()));
-        writing.finish();
-        writing.close();
-        List<Layer> layers = new ArrayList<>(before.manifest().layers());
-        long madeAtMillis = target.clock().millis();
-        if (writing.blocks() > 0) {
-            Layer made = new Layer(Layer.name(madeAtMillis, target.random()), writing.blocks(), writing.length());
-            store.putLayer(made, scratch);
-            layers.add(made);
-        }
-        return manifest(content.directories(), layers, merged, madeAtMillis);
     }
 
-    private SnapshotFile compare(Path file, String path, long size, @Nullable SnapshotFile known) throws IOException {
-        Runs runs = new Runs();
-        int blocks = Blocks.count(size);
-        byte[] chunk = new byte[CHUNK * Blocks.SIZE];
-        byte[] old = new byte[CHUNK * Blocks.SIZE];
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            for (int first = 0; first < blocks; first += CHUNK) {
-                int count = Math.min(CHUNK, blocks - first);
-                read(channel, first, count, size, chunk);
-                int shared = known == null ? 0 : Math.clamp(known.blocks() - (long) first, 0, count);
-                if (known != null && shared > 0) {
-                    int start = first;
-                    before.read(
-                            known,
-                            first,
-                            shared,
-                            (at, length, bytes, offset) -> System.arraycopy(
-                                    bytes, offset, old, (at - start) * Blocks.SIZE, length * Blocks.SIZE));
-                }
-                for (int i = 0; i < count; i++) {
-                    int from = i * Blocks.SIZE;
-                    int to = from + Blocks.SIZE;
-                    if (isZero(chunk, from, to)) {
-                        runs.add(SnapshotFile.ZEROS, 0);
-                    } else if (known != null && i < shared && Arrays.equals(chunk, from, to, old, from, to)) {
-                        runs.addKnown(known, first + i);
+    private static boolean isLarge(DirectoryChanges changes, SnapshotLimits limits) {
+        return changes.files().stream()
+                        .mapToLong(FileChange::mostRuns)
+                        .filter(runs -> runs > limits.inlineRuns())
+                        .sum()
+                > limits.version2Runs();
+    }
+
+    private void writeFiles() throws IOException {
+        Compaction compaction = planCompaction();
+        Set<String> moved = tablesToMove();
+        List<FileChange> rewritten = new ArrayList<>();
+        for (FileChange file : changes.files()) {
+            SnapshotFile known = file.known();
+            if (file.isNone()
+                    && manifest.canKeep(known)
+                    && !compaction.concerns(known)
+                    && !moved.contains(known.path())) {
+                manifest.keep(known);
+            } else {
+                rewritten.add(file);
+            }
+        }
+        before.tables().forEach(known(rewritten), (i, runs) -> rewrite(rewritten.get(i), runs, compaction));
+    }
+
+    private static List<SnapshotFile> known(List<FileChange> files) {
+        return files.stream().map(FileChange::known).toList();
+    }
+
+    private Compaction planCompaction() throws IOException {
+        int[] used = before.manifest().blocksInUse();
+        long usedBefore = Arrays.stream(used).asLongStream().sum();
+        subtractDropped(used);
+        List<FileChange> changed =
+                changes.files().stream().filter(file -> !file.isNone()).toList();
+        before.tables().forEach(known(changed), (i, runs) -> {
+            FileChange file = changed.get(i);
+            int blocks = file.known().blocks();
+            BitSet replaced = file.written().get(0, blocks);
+            replaced.set(Math.min(file.blocks(), blocks), blocks);
+            for (int at = replaced.nextSetBit(0); at >= 0; at = replaced.nextSetBit(replaced.nextClearBit(at))) {
+                subtract(runs.of(at, replaced.nextClearBit(at) - at), used);
+            }
+        });
+        long freed = usedBefore - Arrays.stream(used).asLongStream().sum();
+        long written =
+                changed.stream().mapToLong(file -> file.written().cardinality()).sum();
+        return new Compaction(before.manifest().layers(), used, Math.max(freed, written), limits);
+    }
+
+    /** Dropping a relation is the remedy for its damaged run table, so that damage must not stop the snapshot. */
+    private void subtractDropped(int[] used) throws IOException {
+        Set<String> continued = new HashSet<>();
+        changes.files().stream()
+                .filter(file -> file.known().size() > 0)
+                .forEach(file -> continued.add(file.known().path()));
+        List<SnapshotFile> dropped = before.manifest().files().stream()
+                .filter(file -> !continued.contains(file.path()))
+                .toList();
+        try {
+            before.tables().forEach(dropped, (i, runs) -> {
+                subtract(runs.all(), used);
+                manifest.release(dropped.get(i), runs);
+            });
+        } catch (CorruptSnapshotException e) {
+            LOG.warn("compaction still counts the blocks of dropped files as used: {}", e.getMessage());
+        }
+    }
+
+    private static void subtract(List<Run> runs, int[] used) {
+        for (Run run : runs) {
+            if (run.layer() >= 0) {
+                used[run.layer()] -= run.count();
+            }
+        }
+    }
+
+    /** The unchanged files whose run tables are in objects that are less than half in use, within a budget. */
+    private Set<String> tablesToMove() {
+        Map<TableObject, Long> used = new HashMap<>();
+        List<SnapshotFile> unchanged = new ArrayList<>();
+        long budget = limits.leastTableBudget();
+        for (FileChange file : changes.files()) {
+            Optional<StoredTable> table = file.known().table();
+            if (table.isPresent() && file.isNone()) {
+                used.merge(table.get().object(), (long) table.get().length(), Long::sum);
+                unchanged.add(file.known());
+            } else if (table.isPresent()) {
+                budget += table.get().length();
+            }
+        }
+        Set<String> moved = new HashSet<>();
+        for (SnapshotFile file : unchanged) {
+            StoredTable table = file.table().orElseThrow();
+            if (budget > 0
+                    && 2 * used.getOrDefault(table.object(), 0L)
+                            < table.object().bytes() - TableObject.HEADER) {
+                moved.add(file.path());
+                budget -= table.length();
+            }
+        }
+        return moved;
+    }
+
+    private void rewrite(FileChange file, FileRuns old, Compaction compaction) throws IOException {
+        RunList runs = new RunList();
+        if (file.written().isEmpty()) {
+            carryOver(old.of(0, file.blocks()), compaction, runs);
+        } else {
+            Path path = changes.root().resolve(file.known().path());
+            try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+                byte[] block = new byte[Blocks.SIZE];
+                int next = 0;
+                for (int at = file.written().nextSetBit(0);
+                        at >= 0;
+                        at = file.written().nextSetBit(next)) {
+                    carryOver(old.of(next, at - next), compaction, runs);
+                    DirectoryChanges.read(channel, at, file.size(), block);
+                    if (Arrays.equals(block, ZEROS)) {
+                        runs.add(1, SnapshotFile.ZEROS, 0);
                     } else {
-                        runs.add(added, layer.add(chunk, from));
+                        layers.add(block, 0, runs);
                     }
+                    next = at + 1;
                 }
+                carryOver(old.of(next, file.blocks() - next), compaction, runs);
             }
         }
-        return new SnapshotFile(path, size, runs.done());
+        manifest.release(file.known(), old);
+        manifest.add(file.known().path(), file.size(), runs.finish());
     }
 
-    /** Of a file that is read through: what was written, and what lies beyond the blocks that it had. */
-    private SnapshotFile take(Path file, long size, SnapshotFile known, BitSet changed) throws IOException {
-        Runs runs = new Runs();
-        int blocks = Blocks.count(size);
-        byte[] block = new byte[Blocks.SIZE];
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            for (int i = 0; i < blocks; i++) {
-                if (i < known.blocks() && !changed.get(i)) {
-                    runs.addKnown(known, i);
-                    continue;
-                }
-                read(channel, i, 1, size, block);
-                if (isZero(block, 0, Blocks.SIZE)) {
-                    runs.add(SnapshotFile.ZEROS, 0);
-                } else {
-                    runs.add(added, layer.add(block, 0));
-                }
+    /** Appends unchanged blocks. They stay where they are, unless compaction copies them. */
+    private void carryOver(List<Run> unchanged, Compaction compaction, RunList runs) throws IOException {
+        for (Run run : unchanged) {
+            int copied = compaction.take(run);
+            if (copied > 0) {
+                layers.copy(run.part(run.first(), run.first() + copied), runs);
             }
-        }
-        return new SnapshotFile(known.path(), size, runs.done());
-    }
-
-    private static void read(FileChannel channel, int first, int count, long size, byte[] into) throws IOException {
-        long at = (long) first * Blocks.SIZE;
-        int length = (int) Math.min((long) count * Blocks.SIZE, size - at);
-        ByteBuffer buffer = ByteBuffer.wrap(into, 0, length);
-        while (buffer.hasRemaining()) {
-            if (channel.read(buffer, at + buffer.position()) < 0) {
-                throw new IOException("file became shorter while it was read");
+            if (copied < run.count()) {
+                runs.add(run.count() - copied, run.layer(), run.position() + copied);
             }
-        }
-        Arrays.fill(into, length, count * Blocks.SIZE, (byte) 0);
-    }
-
-    private static boolean isZero(byte[] bytes, int from, int to) {
-        for (int i = from; i < to; i++) {
-            if (bytes[i] != 0) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /** Copies what is in use of the layers to be given up into the new one. */
-    private List<SnapshotFile> merge(List<SnapshotFile> files) throws IOException {
-        Set<Integer> givenUp = layersToGiveUp(files);
-        if (givenUp.isEmpty()) {
-            return files;
-        }
-        Map<String, SnapshotFile> old = before.manifest().filesByPath();
-        List<SnapshotFile> merged = new ArrayList<>(files.size());
-        for (SnapshotFile file : files) {
-            if (file.runs().stream().noneMatch(run -> givenUp.contains(run.layer()))) {
-                merged.add(file);
-                continue;
-            }
-            Runs runs = new Runs();
-            SnapshotFile source = old.get(file.path());
-            for (SnapshotFile.Run run : file.runs()) {
-                if (source != null && givenUp.contains(run.layer())) {
-                    before.read(source, run.first(), run.count(), (first, count, bytes, offset) -> {
-                        for (int i = 0; i < count; i++) {
-                            runs.add(added, layer.add(bytes, offset + i * Blocks.SIZE));
-                        }
-                    });
-                } else {
-                    for (int i = 0; i < run.count(); i++) {
-                        runs.add(run.layer(), run.layer() < 0 ? 0 : run.position() + i);
-                    }
-                }
-            }
-            merged.add(new SnapshotFile(file.path(), file.size(), runs.done()));
-        }
-        return merged;
-    }
-
-    private Set<Integer> layersToGiveUp(List<SnapshotFile> files) {
-        int[] used = new int[added];
-        for (SnapshotFile file : files) {
-            for (SnapshotFile.Run run : file.runs()) {
-                if (run.layer() >= 0 && run.layer() < added) {
-                    used[run.layer()] += run.count();
-                }
-            }
-        }
-        Set<Integer> givenUp = new HashSet<>();
-        List<Integer> kept = new ArrayList<>();
-        for (int i = 0; i < added; i++) {
-            if (used[i] > 0 && used[i] * 2L < before.manifest().layers().get(i).blocks()) {
-                givenUp.add(i);
-            } else if (used[i] > 0) {
-                kept.add(i);
-            }
-        }
-        if (kept.size() >= MOST_LAYERS) {
-            kept.sort(Comparator.comparingInt(i -> used[i]));
-            givenUp.addAll(kept.subList(0, kept.size() - FEW_LAYERS));
-        }
-        return givenUp;
-    }
-
-    /** Names only the layers that are in use. */
-    private Manifest manifest(List<String> directories, List<Layer> all, List<SnapshotFile> files, long madeAtMillis) {
-        Map<Integer, Integer> numbers = new HashMap<>();
-        List<Layer> layers = new ArrayList<>();
-        List<SnapshotFile> renumbered = new ArrayList<>(files.size());
-        for (SnapshotFile file : files) {
-            List<SnapshotFile.Run> runs = new ArrayList<>(file.runs().size());
-            for (SnapshotFile.Run run : file.runs()) {
-                int number = run.layer() < 0
-                        ? run.layer()
-                        : numbers.computeIfAbsent(run.layer(), old -> {
-                            layers.add(all.get(old));
-                            return layers.size() - 1;
-                        });
-                runs.add(new SnapshotFile.Run(run.first(), run.count(), number, run.position()));
-            }
-            renumbered.add(new SnapshotFile(file.path(), file.size(), runs));
-        }
-        Manifest old = before.manifest();
-        return new Manifest(
-                old.timeline(),
-                old.systemIdentifier(),
-                old.segmentSize(),
-                old.image(),
-                target.generation(),
-                target.redo(),
-                target.end(),
-                madeAtMillis,
-                layers,
-                directories,
-                renumbered);
-    }
-
-    /** Joins blocks that follow each other. */
-    private static final class Runs {
-        private final List<SnapshotFile.Run> done = new ArrayList<>();
-        private int first;
-        private int count;
-        private int layer;
-        private int position;
-
-        void add(int nextLayer, int nextPosition) {
-            boolean follows = count > 0 && nextLayer == layer && (nextLayer < 0 || nextPosition == position + count);
-            if (!follows) {
-                end();
-                layer = nextLayer;
-                position = nextPosition;
-            }
-            count++;
-        }
-
-        /** A block that is where it was. */
-        void addKnown(SnapshotFile file, int block) {
-            SnapshotFile.Run run = file.runs().get(file.runOf(block));
-            add(run.layer(), run.layer() < 0 ? 0 : run.position() + block - run.first());
-        }
-
-        private void end() {
-            if (count > 0) {
-                done.add(new SnapshotFile.Run(first, count, layer, position));
-                first += count;
-                count = 0;
-            }
-        }
-
-        List<SnapshotFile.Run> done() {
-            end();
-            return done;
         }
     }
 }

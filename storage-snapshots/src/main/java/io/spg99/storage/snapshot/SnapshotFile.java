@@ -1,18 +1,19 @@
 package io.spg99.storage.snapshot;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One file of a snapshot.
  *
- * @param path relative to the data directory, as in {@code base/16384/2619_vm}
- * @param size in bytes
- * @param runs where its blocks are; together exactly the blocks that {@code size} takes, in order
+ * @param path  relative to the data directory, as in {@code base/16384/2619_vm}
+ * @param size  in bytes
+ * @param runs  where its blocks are; together exactly the blocks that {@code size} takes, in order
+ * @param table where the runs are stored instead, if they are too many for the manifest
  */
-public record SnapshotFile(String path, long size, List<Run> runs) {
+public record SnapshotFile(String path, long size, List<Run> runs, Optional<StoredTable> table) {
 
     private static final Pattern PATH =
             Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]*(/[A-Za-z0-9_][A-Za-z0-9._-]*){0,7}");
@@ -40,6 +41,11 @@ public record SnapshotFile(String path, long size, List<Run> runs) {
         int end() {
             return first + count;
         }
+
+        /** Its blocks from number {@code from} up to, but without, number {@code to}. */
+        Run part(int from, int to) {
+            return new Run(from, to - from, layer, position + from - first);
+        }
     }
 
     public SnapshotFile {
@@ -55,10 +61,41 @@ public record SnapshotFile(String path, long size, List<Run> runs) {
             }
             next = run.end();
         }
-        if (next != Blocks.count(size)) {
-            throw new IllegalArgumentException("runs do not make up the file: path=" + path + " expectedBlocks="
-                    + Blocks.count(size) + " actual=" + next);
+        int expected = table.isPresent() ? 0 : Blocks.count(size);
+        if (next != expected) {
+            throw new IllegalArgumentException(
+                    "runs do not make up the file: path=" + path + " expectedBlocks=" + expected + " actual=" + next);
         }
+        if (table.isPresent() && Math.max(table.get().runs(), table.get().storedBlocks()) > Blocks.count(size)) {
+            throw new IllegalArgumentException("run table has more blocks than the file: path=" + path);
+        }
+    }
+
+    /** A file whose runs are in the manifest. */
+    public SnapshotFile(String path, long size, List<Run> runs) {
+        this(path, size, runs, Optional.empty());
+    }
+
+    SnapshotFile(String path, long size, StoredTable table) {
+        this(path, size, List.of(), Optional.of(table));
+    }
+
+    /** @throws IllegalStateException if they are in a run table; {@link SnapshotReader#runs} works for every file */
+    @Override
+    public List<Run> runs() {
+        if (table.isPresent()) {
+            throw new IllegalStateException("runs are in a run table, ask the SnapshotReader for them: path=" + path);
+        }
+        return runs;
+    }
+
+    /** The runs that the manifest itself contains: all or none. They include every run in the base image. */
+    List<Run> inlineRuns() {
+        return runs;
+    }
+
+    int runCount() {
+        return table.map(StoredTable::runs).orElse(runs.size());
     }
 
     static void requirePath(String path) {
@@ -73,7 +110,10 @@ public record SnapshotFile(String path, long size, List<Run> runs) {
      * @param stamp of the file in the image; null if it has none of that name
      */
     boolean isInImage(DataDirectory.@Nullable Stamp stamp) {
-        return stamp != null && stamp.size() == size && runs.stream().allMatch(run -> run.isIn(IMAGE));
+        return stamp != null
+                && stamp.size() == size
+                && table.isEmpty()
+                && runs.stream().allMatch(run -> run.isIn(IMAGE));
     }
 
     int blocks() {
@@ -82,51 +122,10 @@ public record SnapshotFile(String path, long size, List<Run> runs) {
 
     /** Blocks that are in layers. */
     long storedBlocks() {
-        return runs.stream()
-                .filter(run -> !run.isIn(IMAGE) && !run.isIn(ZEROS))
-                .mapToLong(Run::count)
-                .sum();
-    }
-
-    /** Where {@code count} blocks from block number {@code first} on are, in order; the file has them. */
-    List<Run> runs(int first, int count) {
-        int end = first + count;
-        if (first < 0 || count < 0 || end > blocks()) {
-            throw new IllegalArgumentException(
-                    "blocks out of bounds: path=" + path + " first=" + first + " count=" + count);
+        long blocks = table.map(StoredTable::storedBlocks).orElse(0);
+        for (Run run : runs) {
+            blocks += run.layer() >= 0 ? run.count() : 0;
         }
-        List<Run> parts = new ArrayList<>();
-        int next = first;
-        for (int i = runOf(first); next < end; i++) {
-            Run run = runs.get(i);
-            int part = Math.min(run.end(), end) - next;
-            parts.add(new Run(next, part, run.layer(), run.position() + next - run.first()));
-            next += part;
-        }
-        return parts;
-    }
-
-    /** The part of a run around {@code block}, which the file has, that is in one group of a layer. */
-    Run groupAround(int block) {
-        Run run = runs.get(runOf(block));
-        int inGroup = Math.floorMod(run.position() + block - run.first(), LayerFormat.GROUP);
-        int first = Math.max(run.first(), block - inGroup);
-        int end = Math.min(run.end(), block - inGroup + LayerFormat.GROUP);
-        return new Run(first, end - first, run.layer(), run.position() + first - run.first());
-    }
-
-    /** Index of the run that holds block number {@code block}, which the file has. */
-    int runOf(int block) {
-        int low = 0;
-        int high = runs.size() - 1;
-        while (low < high) {
-            int middle = (low + high + 1) >>> 1;
-            if (runs.get(middle).first() <= block) {
-                low = middle;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return low;
+        return blocks;
     }
 }

@@ -4,6 +4,7 @@ import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -15,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads blocks of one snapshot. However fragmented they are, a read asks object storage once for the indexes that the
- * node lacks and once for the blocks. Thread-safe; reads block.
+ * Reads blocks of one snapshot. However fragmented they are, a read asks object storage once for the run tables that
+ * the node lacks, once for the layer indexes that it lacks, and once for the blocks. Thread-safe; reads block.
  */
 public final class SnapshotReader {
 
@@ -33,6 +34,7 @@ public final class SnapshotReader {
     private final Manifest manifest;
     private final Path image;
     private final OpenLayers layers;
+    private final RunTables tables;
 
     /** @param image files of the base image that the manifest names, unpacked */
     public SnapshotReader(SnapshotStore store, Manifest manifest, Path image) {
@@ -40,6 +42,7 @@ public final class SnapshotReader {
         this.manifest = manifest;
         this.image = image;
         this.layers = new OpenLayers(store, manifest.layers());
+        this.tables = new RunTables(store, manifest);
     }
 
     public Manifest manifest() {
@@ -48,6 +51,17 @@ public final class SnapshotReader {
 
     Path image() {
         return image;
+    }
+
+    RunTables tables() {
+        return tables;
+    }
+
+    /** Where the blocks of a file are. It loads the file's run table, if it has one. */
+    public List<SnapshotFile.Run> runs(SnapshotFile file) throws IOException {
+        List<SnapshotFile.Run> all = new ArrayList<>();
+        tables.forEach(List.of(file), (i, runs) -> all.addAll(runs.all()));
+        return all;
     }
 
     /** Of another snapshot of the same timeline. */
@@ -131,32 +145,43 @@ public final class SnapshotReader {
     private byte[] fetch(List<FilePart> parts, int keepUpTo) throws IOException {
         byte[] result = new byte
                 [Math.multiplyExact(parts.stream().mapToInt(FilePart::count).sum(), Blocks.SIZE)];
-        ScatteredRead scattered = new ScatteredRead(layers, result);
+        ScatteredRead scattered = scatteredRead(result);
         int offset = 0;
-        for (FilePart part : parts) {
-            for (SnapshotFile.Run run : part.file().runs(part.first(), part.count())) {
-                if (run.layer() >= 0) {
-                    scattered.want(run, offset);
-                } else if (run.isIn(SnapshotFile.IMAGE)) {
-                    readImage(part.file(), run, result, offset);
-                }
-                offset += run.count() * Blocks.SIZE;
+        for (Located blocks : locate(parts)) {
+            if (blocks.run().layer() >= 0) {
+                scattered.want(blocks.run(), offset);
+            } else if (blocks.run().isIn(SnapshotFile.IMAGE)) {
+                readImage(blocks.file(), blocks.run(), result, offset);
             }
+            offset += blocks.run().count() * Blocks.SIZE;
         }
-        scattered.read(store.objects(), keepUpTo);
+        scattered.read(keepUpTo);
         return result;
+    }
+
+    ScatteredRead scatteredRead(byte[] result) {
+        return new ScatteredRead(store.objects(), layers, result);
+    }
+
+    private record Located(SnapshotFile file, SnapshotFile.Run run) {}
+
+    /** The runs of these parts, in their order. */
+    private List<Located> locate(List<FilePart> parts) throws IOException {
+        List<Located> located = new ArrayList<>();
+        tables.forEach(parts.stream().map(FilePart::file).toList(), (i, runs) -> {
+            FilePart part = parts.get(i);
+            runs.of(part.first(), part.count()).forEach(run -> located.add(new Located(part.file(), run)));
+        });
+        return located;
     }
 
     /** Reads the blocks of these parts that are in layers, and discards them. It does not need the base image. */
     void touch(List<FilePart> parts) throws IOException {
-        List<FilePart> stored = new ArrayList<>();
-        for (FilePart part : parts) {
-            for (SnapshotFile.Run run : part.file().runs(part.first(), part.count())) {
-                if (run.layer() >= 0) {
-                    stored.add(new FilePart(part.file(), run.first(), run.count()));
-                }
-            }
-        }
+        List<FilePart> stored = locate(parts).stream()
+                .filter(blocks -> blocks.run().layer() >= 0)
+                .map(blocks -> new FilePart(
+                        blocks.file(), blocks.run().first(), blocks.run().count()))
+                .toList();
         read(stored, (part, bytes, offset) -> {});
     }
 
@@ -167,18 +192,30 @@ public final class SnapshotReader {
 
     /**
      * Single blocks of these, each by itself, in the order in which they lie in the layers; without those that the snapshot does not
-     * have. Takes some microseconds for each of them.
+     * have. Takes some microseconds for each of them, and loads the run tables of their files.
+     *
+     * @throws UncheckedIOException if a run table cannot be read
      */
     public List<BlockRange> inOrder(Map<RelationFile, BitSet> blocks) {
-        List<Placed> placed = new ArrayList<>();
-        blocks.forEach((relation, wanted) -> manifest.file(relation.path()).ifPresent(file -> {
-            int end = file.blocks();
-            for (int block = wanted.nextSetBit(0); block >= 0 && block < end; block = wanted.nextSetBit(block + 1)) {
-                SnapshotFile.Run run = file.runs().get(file.runOf(block));
-                long place = ((long) run.layer() << 32) | (run.position() + block - run.first());
-                placed.add(new Placed(place, new BlockRange(relation, block, 1)));
-            }
+        List<Map.Entry<RelationFile, BitSet>> wanted = new ArrayList<>();
+        List<SnapshotFile> files = new ArrayList<>();
+        blocks.forEach((relation, numbers) -> manifest.file(relation.path()).ifPresent(file -> {
+            wanted.add(Map.entry(relation, numbers.get(0, file.blocks())));
+            files.add(file);
         }));
+        List<Placed> placed = new ArrayList<>();
+        try {
+            tables.forEach(
+                    files,
+                    (i, runs) -> wanted.get(i).getValue().stream().forEach(block -> {
+                        SnapshotFile.Run run = runs.all().get(runs.indexOf(block));
+                        long place = ((long) run.layer() << 32) | (run.position() + block - run.first());
+                        placed.add(
+                                new Placed(place, new BlockRange(wanted.get(i).getKey(), block, 1)));
+                    }));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         placed.sort(Comparator.comparingLong(Placed::place));
         return placed.stream().map(Placed::block).toList();
     }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,51 +41,82 @@ public final class SnapshotRetention {
      */
     public static Collected collect(SnapshotStore store, long nowMillis, Duration retention) throws IOException {
         long before = nowMillis - retention.toMillis();
-        Set<String> used = new HashSet<>();
         List<String> superfluous = new ArrayList<>();
         List<String> names = store.names();
         Set<String> held = held(store, names, superfluous);
-        int kept = 0;
-        boolean allRead = true;
+        Kept kept = new Kept(store);
         // From the newest on: a manifest was in use until the next one was made.
         long replacedAt = Long.MAX_VALUE;
-        long newestMadeAt = Long.MIN_VALUE;
         for (String name : names.reversed()) {
             if (replacedAt < before && !held.contains(name)) {
                 superfluous.add(store.copies() + name);
                 superfluous.add(store.manifests() + name);
-                continue;
+            } else {
+                replacedAt = kept.add(name).orElse(replacedAt);
             }
-            kept++;
+        }
+        // Manifests are deleted first, so that none is left that names a layer which is gone.
+        delete(store, superfluous);
+        String prefix = store.layers();
+        List<String> keys = store.objects().list(prefix);
+        // A manifest that was published meanwhile may rely on one that was just deleted: its publisher saw that one.
+        Set<String> known = new HashSet<>(names);
+        for (String name : store.names()) {
+            if (!known.contains(name)) {
+                kept.add(name);
+            }
+        }
+        boolean more = kept.manifests > 1;
+        List<String> unused = new ArrayList<>();
+        for (String key : keys) {
+            String name = key.substring(prefix.length());
+            if (Layer.isName(name) && !kept.keys.contains(key)) {
+                boolean goes = kept.allRead && Layer.madeAtMillis(name) < Math.min(before, kept.newestMadeAt);
+                more |= !goes;
+                if (goes) {
+                    unused.add(key);
+                }
+            }
+        }
+        delete(store, unused);
+        superfluous.addAll(unused);
+        return new Collected(superfluous, more);
+    }
+
+    private static void delete(SnapshotStore store, List<String> keys) throws IOException {
+        for (String key : keys) {
+            store.objects().delete(key);
+        }
+    }
+
+    /** The manifests that stay, and the objects that they name. It decodes neither their files nor their run tables. */
+    private static final class Kept {
+        private final SnapshotStore store;
+        private final Set<String> keys = new HashSet<>();
+        private int manifests;
+        private boolean allRead = true;
+        private long newestMadeAt = Long.MIN_VALUE;
+
+        Kept(SnapshotStore store) {
+            this.store = store;
+        }
+
+        /** Returns when the manifest was made, if it can be read. */
+        OptionalLong add(String name) throws IOException {
+            manifests++;
             try {
-                Manifest manifest = store.read(name);
-                used.addAll(manifest.layerNames());
-                replacedAt = manifest.madeAtMillis();
-                newestMadeAt = Math.max(newestMadeAt, replacedAt);
+                ManifestCodec.Head head = store.readHead(name);
+                keys.addAll(store.ownKeys(head.manifest().layers(), head.tableObjects()));
+                newestMadeAt = Math.max(newestMadeAt, head.manifest().madeAtMillis());
+                return OptionalLong.of(head.manifest().madeAtMillis());
             } catch (CorruptSnapshotException e) {
                 LOG.error("no layers are deleted: timeline={}", store.timeline(), e);
                 allRead = false;
             } catch (FileNotFoundException e) {
                 LOG.debug("another Pageserver has deleted it: snapshot={}", name, e);
             }
+            return OptionalLong.empty();
         }
-        boolean more = kept > 1;
-        String prefix = store.layers();
-        for (String key : store.objects().list(prefix)) {
-            String name = key.substring(prefix.length());
-            if (Layer.isName(name) && !used.contains(name)) {
-                boolean goes = allRead && Layer.madeAtMillis(name) < Math.min(before, newestMadeAt);
-                more |= !goes;
-                if (goes) {
-                    superfluous.add(key);
-                }
-            }
-        }
-        // Manifests come first in the list: none is left that names a layer which is gone.
-        for (String key : superfluous) {
-            store.objects().delete(key);
-        }
-        return new Collected(superfluous, more);
     }
 
     /** Snapshots that are read; whose reader cannot run any more goes to {@code superfluous}. */

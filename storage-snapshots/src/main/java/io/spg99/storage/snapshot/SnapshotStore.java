@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.wal.Lsn;
@@ -8,11 +9,14 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -24,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * timelines/&lt;id&gt;/snapshots/&lt;end&gt;-&lt;generation&gt;   manifests; the last name is the newest
  * timelines/&lt;id&gt;/snapshot-copies/&lt;end&gt;-&lt;generation&gt;   of each manifest, read if that is damaged
- * timelines/&lt;id&gt;/layers/&lt;made at&gt;-&lt;random&gt;        layers, of use once a manifest names them
+ * timelines/&lt;id&gt;/layers/&lt;made at&gt;-&lt;random&gt;        layers and objects of run tables; manifests name them
  * timelines/&lt;id&gt;/held/&lt;generation&gt;-&lt;end&gt;-&lt;generation&gt;   a generation that reads a snapshot, and which
  * </pre>
  *
@@ -39,6 +43,7 @@ public final class SnapshotStore {
     private final ObjectStore objects;
     private final TimelineId timeline;
     private final IndexCache indexes;
+    private final AtomicLong addedBytes = new AtomicLong();
 
     /** A store with a cache of its own, which is empty. */
     public SnapshotStore(ObjectStore objects, TimelineId timeline) {
@@ -57,7 +62,20 @@ public final class SnapshotStore {
     }
 
     LayerIndex.Source indexOf(Layer layer) {
-        return new LayerIndex.Source(layerKey(layer.name()), timeline, layer.blocks(), layer.bytes());
+        return new LayerIndex.Source(
+                key(layer.owner(), layer.name()), layer.owner().orElse(timeline), layer.blocks(), layer.bytes());
+    }
+
+    /** Of a file that has a run table. */
+    RunTable.Source tableOf(SnapshotFile file) {
+        StoredTable table = file.table().orElseThrow();
+        String key = key(table.object().owner(), table.object().name());
+        return new RunTable.Source(
+                new ObjectRange(key, table.offset(), table.length()),
+                table.checksum(),
+                table.runs(),
+                file.blocks(),
+                table.layers().size());
     }
 
     ObjectStore objects() {
@@ -112,11 +130,29 @@ public final class SnapshotStore {
 
     /** @throws CorruptSnapshotException if neither the manifest nor its copy is what was written */
     Manifest read(String name) throws IOException {
+        return readOrCopy(name, (key, bytes) -> requireName(key, name, ManifestCodec.decode(key, bytes)));
+    }
+
+    /** Like {@link #read}, but it does not decode the files. */
+    ManifestCodec.Head readHead(String name) throws IOException {
+        return readOrCopy(name, (key, bytes) -> {
+            ManifestCodec.Head head = ManifestCodec.decodeHead(key, bytes);
+            requireName(key, name, head.manifest());
+            return head;
+        });
+    }
+
+    @FunctionalInterface
+    private interface Decoder<T> {
+        T decode(String key, byte[] bytes) throws CorruptSnapshotException;
+    }
+
+    private <T> T readOrCopy(String name, Decoder<T> decoder) throws IOException {
         try {
-            return read(manifests() + name, name);
+            return read(manifests() + name, decoder);
         } catch (CorruptSnapshotException damaged) {
             try {
-                Manifest copy = read(copies() + name, name);
+                T copy = read(copies() + name, decoder);
                 LOG.warn("using the copy of a manifest: {}", damaged.getMessage());
                 return copy;
             } catch (CorruptSnapshotException | FileNotFoundException e) {
@@ -126,12 +162,13 @@ public final class SnapshotStore {
         }
     }
 
-    private Manifest read(String key, String name) throws IOException {
-        byte[] bytes;
+    private <T> T read(String key, Decoder<T> decoder) throws IOException {
         try (InputStream in = objects.open(key)) {
-            bytes = in.readAllBytes();
+            return decoder.decode(key, in.readAllBytes());
         }
-        Manifest manifest = ManifestCodec.decode(key, bytes);
+    }
+
+    private Manifest requireName(String key, String name, Manifest manifest) throws CorruptSnapshotException {
         if (!manifest.timeline().equals(timeline) || !name(manifest).equals(name)) {
             throw new CorruptSnapshotException(
                     key, "it is that of timeline=" + manifest.timeline() + " name=" + name(manifest));
@@ -146,31 +183,60 @@ public final class SnapshotStore {
      * @throws IOException if a layer is not there: another Pageserver has made newer snapshots meanwhile, and deleted it
      */
     public boolean publish(Manifest manifest) throws IOException {
-        requireLayers(manifest);
+        return publish(manifest, Optional.empty());
+    }
+
+    /** Like {@link #publish(Manifest)}, but it does not look for the objects that it shares with {@code before}. */
+    public boolean publish(Manifest manifest, Manifest before) throws IOException {
+        return publish(manifest, Optional.of(before));
+    }
+
+    private boolean publish(Manifest manifest, Optional<Manifest> before) throws IOException {
+        requireObjects(manifest, before);
         byte[] encoded = ManifestCodec.encode(manifest);
-        boolean published = objects.putIfAbsent(manifests() + name(manifest), encoded);
+        boolean published = put(manifests() + name(manifest), encoded);
         if (published) {
             try {
-                // Somebody who was looking for what is not needed may have been at it meanwhile.
-                requireLayers(manifest);
+                // Another Pageserver may have deleted objects since the first check.
+                requireObjects(manifest, before);
             } catch (FileNotFoundException e) {
                 objects.delete(manifests() + name(manifest));
                 throw e;
             }
             // Should this fail, the next call finds the snapshot there: it goes without a copy.
-            objects.putIfAbsent(copies() + name(manifest), encoded);
+            put(copies() + name(manifest), encoded);
         }
         return published;
     }
 
-    private void requireLayers(Manifest manifest) throws IOException {
-        Set<String> there = new HashSet<>(objects.list(layers()));
-        for (String layer : manifest.layerNames()) {
-            if (!there.contains(layerKey(layer))) {
-                throw new FileNotFoundException("layer was deleted before its snapshot was published: object="
-                        + layerKey(layer) + " snapshot=" + name(manifest));
-            }
+    /**
+     * A manifest is deleted before its objects, so all objects of {@code before} exist while it does. The other objects
+     * are new, and names begin with the time, so listing them costs the same in a database of any size.
+     */
+    private void requireObjects(Manifest manifest, Optional<Manifest> before) throws IOException {
+        Set<String> required = ownKeys(manifest.layers(), manifest.tableObjects());
+        if (before.isPresent() && !before.get().layers().isEmpty() && has(before.get())) {
+            required.removeAll(ownKeys(before.get().layers(), before.get().tableObjects()));
         }
+        if (required.isEmpty()) {
+            return;
+        }
+        String first = Collections.min(required);
+        objects.listAfter(layers(), first.substring(0, first.length() - 1)).forEach(required::remove);
+        if (!required.isEmpty()) {
+            throw new FileNotFoundException("layer was deleted before its snapshot was published: object="
+                    + Collections.min(required) + " snapshot=" + name(manifest));
+        }
+    }
+
+    /** The keys of those objects that belong to this timeline. */
+    Set<String> ownKeys(List<Layer> layers, List<TableObject> tableObjects) {
+        Set<String> keys = new HashSet<>();
+        layers.forEach(layer -> keys.add(key(layer.owner(), layer.name())));
+        tableObjects.forEach(object -> keys.add(key(object.owner(), object.name())));
+        String prefix = layers();
+        keys.removeIf(key -> !key.startsWith(prefix));
+        return keys;
     }
 
     /** A generation reads this snapshot: none of its objects is deleted until {@link #release}, or the generation is long over. */
@@ -188,12 +254,21 @@ public final class SnapshotStore {
         objects.delete(held(generation, manifest));
     }
 
-    /** The objects that a snapshot's blocks are read from, the newest first. */
+    /** The objects that reads of a snapshot need: those with run tables, and then the layers, the newest first. */
     public List<StoredObject> objectsOf(Manifest manifest) {
-        return manifest.layers().stream()
+        List<StoredObject> all = new ArrayList<>();
+        for (TableObject object : manifest.tableObjects()) {
+            all.add(new StoredObject(key(object.owner(), object.name()), object.bytes()));
+        }
+        manifest.layers().stream()
                 .sorted(Comparator.comparing((Layer layer) -> layer.name()).reversed())
-                .map(layer -> new StoredObject(layerKey(layer.name()), layer.bytes()))
-                .toList();
+                .forEach(layer -> all.add(new StoredObject(key(layer.owner(), layer.name()), layer.bytes())));
+        return List.copyOf(all);
+    }
+
+    /** The bytes of the layers, run tables and manifests that were stored through this instance. */
+    public long addedBytes() {
+        return addedBytes.get();
     }
 
     /** All that object storage holds of the timeline, snapshots and archived WAL above all: bytes. */
@@ -212,6 +287,19 @@ public final class SnapshotStore {
     /** Its name is random: an object that is there already is this one, put by an attempt whose answer was lost. */
     void putLayer(Layer layer, Path content) throws IOException {
         objects.putIfAbsent(layerKey(layer.name()), content);
+        addedBytes.addAndGet(layer.bytes());
+    }
+
+    /** As {@link #putLayer}. */
+    void putTables(String name, byte[] content) throws IOException {
+        objects.putIfAbsent(layerKey(name), content);
+        addedBytes.addAndGet(content.length);
+    }
+
+    private boolean put(String key, byte[] content) throws IOException {
+        boolean added = objects.putIfAbsent(key, content);
+        addedBytes.addAndGet(added ? content.length : 0);
+        return added;
     }
 
     static String name(Manifest manifest) {
@@ -227,10 +315,14 @@ public final class SnapshotStore {
     }
 
     String layers() {
-        return "timelines/" + timeline + "/layers/";
+        return key(Optional.empty(), "");
     }
 
     String layerKey(String name) {
-        return layers() + name;
+        return key(Optional.empty(), name);
+    }
+
+    private String key(Optional<TimelineId> owner, String name) {
+        return "timelines/" + owner.orElse(timeline) + "/layers/" + name;
     }
 }

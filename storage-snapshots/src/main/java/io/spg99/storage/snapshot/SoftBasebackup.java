@@ -139,7 +139,7 @@ public record SoftBasebackup(
     }
 
     private static void addImageBlocks(SnapshotFile file, RelationFile relation, List<BlockRange> ranges) {
-        for (SnapshotFile.Run run : file.runs()) {
+        for (SnapshotFile.Run run : file.inlineRuns()) {
             if (run.isIn(SnapshotFile.IMAGE)) {
                 ranges.add(new BlockRange(relation, run.first(), run.count()));
             }

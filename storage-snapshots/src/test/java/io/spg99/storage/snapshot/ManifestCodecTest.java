@@ -155,8 +155,7 @@ class ManifestCodecTest {
 
     @Test
     void givenRunsOfSeveralLayers_whenAskedWhatComesWithABlock_thenItIsWhatIsCompressedWithItAndNextToIt() {
-        SnapshotFile file =
-                new SnapshotFile("f", 20 * 8192L, List.of(run(0, 10, 0, 3), run(10, 1, 1, 8), run(11, 9, 0, 14)));
+        FileRuns file = new FileRuns(List.of(run(0, 10, 0, 3), run(10, 1, 1, 8), run(11, 9, 0, 14)));
         assertEquals(run(0, 5, 0, 3), file.groupAround(4), "positions 3 to 7");
         assertEquals(run(5, 5, 0, 8), file.groupAround(5), "positions 8 to 12, where the run ends");
         assertEquals(run(10, 1, 1, 8), file.groupAround(10));

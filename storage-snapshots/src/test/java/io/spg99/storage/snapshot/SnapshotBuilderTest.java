@@ -205,7 +205,7 @@ class SnapshotBuilderTest {
                     overwrite("base/16384/16385", random.nextInt(200), blocks(1));
                 }
             });
-            assertTrue(manifest.layers().size() <= SnapshotBuilder.MOST_LAYERS + 1);
+            assertTrue(manifest.layers().size() <= Compaction.MOST_SMALL_LAYERS + 1);
             long held = manifest.layers().stream().mapToLong(Layer::blocks).sum();
             assertTrue(held <= 2 * 200 + 40, "round=" + round + " blocks=" + held);
         }
@@ -341,7 +341,7 @@ class SnapshotBuilderTest {
         for (SnapshotFile file : manifest.files()) {
             Optional<RelationFile> relation = RelationFile.parse(file.path());
             for (int block = 0; relation.isPresent() && block < file.blocks(); block++) {
-                SnapshotFile.Run run = file.runs().get(file.runOf(block));
+                SnapshotFile.Run run = new FileRuns(file.runs()).of(block, 1).getFirst();
                 if (run.layer() >= 0) {
                     List<BlockRange> together = source.together(relation.get(), block);
                     long group = groupOf(run, block);

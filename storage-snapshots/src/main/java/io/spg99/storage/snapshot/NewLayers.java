@@ -1,0 +1,115 @@
+package io.spg99.storage.snapshot;
+
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the layers of one snapshot, one after the other through one scratch file. A block gets its place at once, but
+ * waits in a buffer, so that the blocks that compaction copies are fetched many at a time. For one thread.
+ */
+final class NewLayers implements Closeable {
+
+    /** 8 MB. */
+    private static final int BUFFERED_BLOCKS = 1024;
+
+    private final SnapshotStore store;
+    private final SnapshotReader before;
+    private final int layerBlocks;
+    private final Supplier<String> names;
+    private final Path scratch;
+    private final byte[] buffer = new byte[BUFFERED_BLOCKS * Blocks.SIZE];
+    private final List<Layer> stored = new ArrayList<>();
+
+    private ScatteredRead copies;
+    private int buffered;
+    private long placed;
+    private @Nullable LayerWriter writer;
+
+    /** The numbers of the new layers follow those of {@code before}. */
+    NewLayers(SnapshotStore store, SnapshotReader before, int layerBlocks, Supplier<String> names, Path scratch) {
+        this.store = store;
+        this.before = before;
+        this.layerBlocks = layerBlocks;
+        this.names = names;
+        this.scratch = scratch;
+        this.copies = before.scatteredRead(buffer);
+    }
+
+    /** Adds one block, and appends its place to {@code runs}. */
+    void add(byte[] bytes, int offset, RunList runs) throws IOException {
+        System.arraycopy(bytes, offset, buffer, buffered * Blocks.SIZE, Blocks.SIZE);
+        place(runs);
+    }
+
+    /** Adds the blocks of a run in an old layer, and appends their places to {@code runs}. */
+    void copy(SnapshotFile.Run run, RunList runs) throws IOException {
+        for (int block = run.first(); block < run.end(); block++) {
+            copies.want(run.part(block, block + 1), buffered * Blocks.SIZE);
+            place(runs);
+        }
+    }
+
+    private void place(RunList runs) throws IOException {
+        int layer = before.manifest().layers().size() + (int) (placed / layerBlocks);
+        runs.add(1, layer, (int) (placed % layerBlocks));
+        placed++;
+        if (++buffered == BUFFERED_BLOCKS) {
+            flush();
+        }
+    }
+
+    private void flush() throws IOException {
+        copies.read(0);
+        copies = before.scatteredRead(buffer);
+        for (int i = 0; i < buffered; i++) {
+            if (writer == null) {
+                writer = new LayerWriter(
+                        store.timeline(),
+                        new BufferedOutputStream(Files.newOutputStream(scratch, StandardOpenOption.CREATE_NEW)));
+            }
+            writer.add(buffer, i * Blocks.SIZE);
+            if (writer.blocks() == layerBlocks) {
+                upload(writer);
+            }
+        }
+        buffered = 0;
+    }
+
+    private void upload(LayerWriter complete) throws IOException {
+        complete.finish();
+        complete.close();
+        writer = null;
+        Layer layer = new Layer(names.get(), complete.blocks(), complete.length());
+        store.putLayer(layer, scratch);
+        Files.delete(scratch);
+        stored.add(layer);
+    }
+
+    /** Stores the last layer, and returns all of them. */
+    List<Layer> finish() throws IOException {
+        flush();
+        if (writer != null) {
+            upload(writer);
+        }
+        return stored;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try {
+            if (writer != null) {
+                writer.close();
+            }
+        } finally {
+            Files.deleteIfExists(scratch);
+        }
+    }
+}

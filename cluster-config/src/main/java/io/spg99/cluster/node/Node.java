@@ -161,8 +161,19 @@ public final class Node {
         if (settings.has(Role.PAGESERVER)) {
             PageserverRole.start(context);
         }
+        if (settings.has(Role.COMPUTE)) {
+            context.resources()
+                    .storage()
+                    .pageServices()
+                    .follower()
+                    .ifPresent(actor -> context.spawn(actor, "page-services"));
+        }
         Optional<ComputeRole> compute =
                 settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
+        if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
+            context.spawn(
+                    StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
+        }
         if (settings.has(Role.CONTROL) && tls) {
             control.startEarlyApi();
         }

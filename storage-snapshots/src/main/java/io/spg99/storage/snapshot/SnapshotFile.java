@@ -121,7 +121,7 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
     }
 
     /** Blocks that are in layers. */
-    long storedBlocks() {
+    public long storedBlocks() {
         long blocks = table.map(StoredTable::storedBlocks).orElse(0);
         for (Run run : runs) {
             blocks += run.layer() >= 0 ? run.count() : 0;

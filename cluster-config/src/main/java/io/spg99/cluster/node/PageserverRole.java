@@ -50,7 +50,8 @@ final class PageserverRole {
                 ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native")),
                 node.settings().postgres().resolve("redo"),
                 settings,
-                Clock.systemUTC());
+                Clock.systemUTC(),
+                ManifestFormats.of(node));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, Clock.systemUTC()), "pageserver");
     }

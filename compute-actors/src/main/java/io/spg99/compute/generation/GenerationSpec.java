@@ -19,6 +19,8 @@ import java.util.OptionalInt;
  * @param failures     starts of the database that came to nothing since it was last ready; of a candidate: candidates of this
  *                     writer that did
  * @param wantedSince  when its first client began to wait, if that is known: its place among those that wait for their start
+ * @param previous     no generation between this number and {@code generation} was started; a lower value than 1 means
+ *                     that this is not known, as in a message from an earlier release
  */
 public record GenerationSpec(
         String databaseId,
@@ -31,7 +33,40 @@ public record GenerationSpec(
         Profile profile,
         OptionalInt writer,
         int failures,
-        Optional<Instant> wantedSince) {
+        Optional<Instant> wantedSince,
+        int previous) {
+
+    public GenerationSpec {
+        previous = previous < 1 || previous >= generation ? generation - 1 : previous;
+    }
+
+    /** For a generation of which it is not known whether numbers were skipped before it. */
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                0);
+    }
 
     /** A candidate. */
     public boolean prepareOnly() {

@@ -72,6 +72,7 @@ final class ServerProvisioner implements AutoCloseable {
                         spec.image(),
                         spec.base(),
                         spec.generation(),
+                        spec.previous(),
                         spec.profile().cacheLimitBytes()));
         Path pgdata = run.pgdata(spec);
         cleanup.track(pgdata);

@@ -286,14 +286,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         return ended;
     }
 
-    /**
-     * Fetches what the last start has read, because this one is about to.
-     *
-     * @param list the key of the newest prewarm list, if that is known
-     */
-    private void inherit(Cache cache, Optional<String> list) {
+    /** Fetches what the last start has read, because this one is about to. */
+    private void inherit(Cache cache, PageSource.PrewarmList list) {
         try {
-            HotBlocks.Remembered remembered = list.isPresent() ? cache.hot.read(list.get()) : cache.hot.newest();
+            HotBlocks.Remembered remembered = list.read();
             cache.inherited = remembered.hot();
             cache.agent.fetch(remembered.atStart()).exceptionally(e -> {
                 LOG.debug("what the last start read cannot be fetched ahead", e);
@@ -415,7 +411,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         Cache cache = caches.get(pgdata);
         if (cache != null) {
             threads.execute(() -> {
-                inherit(cache, Optional.empty());
+                inherit(cache, cache.hot::newest);
                 fetchHot(cache);
             });
         }

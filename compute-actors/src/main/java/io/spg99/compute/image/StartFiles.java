@@ -31,6 +31,16 @@ public interface StartFiles {
      */
     Chosen choose(String image, TimelineBase base, int generation, long cacheLimit) throws IOException;
 
+    /**
+     * Does the same, and can be quicker.
+     *
+     * @param previous no generation between this one and {@code generation} was started
+     */
+    default Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit)
+            throws IOException {
+        return choose(image, base, generation, cacheLimit);
+    }
+
     /** What a directory that was {@linkplain #layOut laid out} and is not used yet is to hold. */
     interface Chosen {
 

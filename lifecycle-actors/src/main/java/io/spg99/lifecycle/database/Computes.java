@@ -182,7 +182,8 @@ final class Computes {
                 actor.services().profiles().apply(database.chosenProfile()),
                 follows,
                 failures,
-                wantedSince);
+                wantedSince,
+                database.nextGeneration() - 1);
         ActorRef<GenerationCommand> ref = spawner.spawn(
                 "generation-" + generation,
                 actor.services().generation().apply(start, events),

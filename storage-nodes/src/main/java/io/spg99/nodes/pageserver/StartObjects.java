@@ -82,12 +82,12 @@ final class StartObjects {
         for (int from = 0; from < blocks.size() && recording.copies().bytes() < USUAL_BYTES; from += STEP) {
             SoftBasebackup.readBlocks(reader, blocks.subList(from, Math.min(blocks.size(), from + STEP)));
         }
-        return recording.copies().build(name, prewarmList);
+        return recording.copies().buildStartObject(name, prewarmList);
     }
 
     private static List<BlockRange> readAtLastStart(HotBlocks lists, Optional<String> key) {
         try {
-            return key.isPresent() ? lists.read(key.get()).atStart() : List.of();
+            return lists.read(key).atStart();
         } catch (IOException e) {
             LOG.info("a start object is written without the prewarm list: reason={}", e.getMessage());
             return List.of();

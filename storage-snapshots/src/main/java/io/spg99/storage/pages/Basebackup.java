@@ -21,7 +21,8 @@ import java.util.zip.CRC32C;
  * anything else reads it as usual, so the copies never decide what a database contains.
  *
  * <pre>
- * header   magic u32 "SPGB", version u32, snapshot name, key of the prewarm list, number of copies u32
+ * header   magic u32 "SPGB", version u32, 1 for a start object u8, snapshot name,
+ *          key of the prewarm list, number of copies u32
  * copy     key, offset i64 (-1 for a whole object), length u32, bytes
  * footer   CRC-32C of everything before it u32
  * </pre>
@@ -31,12 +32,13 @@ import java.util.zip.CRC32C;
 public final class Basebackup {
 
     /** The answer for a timeline that has no snapshot yet. */
-    public static final Basebackup NO_SNAPSHOT = new Builder().build("", Optional.empty());
+    public static final Basebackup NO_SNAPSHOT = new Builder().build("");
 
     private static final int MAGIC = 0x53504742;
     private static final int VERSION = 1;
     private static final long WHOLE = -1;
 
+    private final boolean startObject;
     private final String snapshot;
     private final String prewarmList;
     private final NavigableMap<String, byte[]> objects;
@@ -44,7 +46,8 @@ public final class Basebackup {
     /** By key and offset. The parts of one object neither overlap nor touch. */
     private final NavigableMap<String, NavigableMap<Long, byte[]>> parts;
 
-    private Basebackup(String snapshot, String prewarmList, Builder copies) {
+    private Basebackup(boolean startObject, String snapshot, String prewarmList, Builder copies) {
+        this.startObject = startObject;
         this.snapshot = snapshot;
         this.prewarmList = prewarmList;
         this.objects = copies.objects;
@@ -56,7 +59,12 @@ public final class Basebackup {
         return Optional.of(snapshot).filter(name -> !name.isEmpty());
     }
 
-    /** The key of the prewarm list that was the newest when this was made, if it was looked for. */
+    /** Whether this was recorded for a start. Otherwise it has at most the manifest. */
+    public boolean isStartObject() {
+        return startObject;
+    }
+
+    /** Of a start object: the key of the prewarm list that was the newest when it was made, if there was one. */
     public Optional<String> prewarmList() {
         return Optional.of(prewarmList).filter(key -> !key.isEmpty());
     }
@@ -85,6 +93,7 @@ public final class Basebackup {
         DataOutputStream out = new DataOutputStream(bytes);
         out.writeInt(MAGIC);
         out.writeInt(VERSION);
+        out.writeBoolean(startObject);
         out.writeUTF(snapshot);
         out.writeUTF(prewarmList);
         out.writeInt(
@@ -120,6 +129,7 @@ public final class Basebackup {
         if (in.readInt() != MAGIC || in.readInt() != VERSION) {
             throw new IOException("the basebackup has an unknown format");
         }
+        boolean startObject = in.readBoolean();
         String snapshot = in.readUTF();
         String prewarmList = in.readUTF();
         Builder copies = new Builder();
@@ -138,7 +148,7 @@ public final class Basebackup {
                 copies.addPart(key, offset, bytes);
             }
         }
-        return new Basebackup(snapshot, prewarmList, copies);
+        return new Basebackup(startObject, snapshot, prewarmList, copies);
     }
 
     private static int checksum(byte[] bytes, int length) {
@@ -192,8 +202,13 @@ public final class Basebackup {
         }
 
         /** The builder must not be used afterwards. */
-        public Basebackup build(String snapshot, Optional<String> prewarmList) {
-            return new Basebackup(snapshot, prewarmList.orElse(""), this);
+        public Basebackup build(String snapshot) {
+            return new Basebackup(false, snapshot, "", this);
+        }
+
+        /** The builder must not be used afterwards. */
+        public Basebackup buildStartObject(String snapshot, Optional<String> prewarmList) {
+            return new Basebackup(true, snapshot, prewarmList.orElse(""), this);
         }
     }
 }

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds a timeline's newest snapshot in few round trips. All methods block.
  *
- * <p>A start object belongs to the snapshot at the clean shutdown of its generation. For the generation with the next
- * number, no newer snapshot can exist. That generation therefore needs one object, and no listing.
+ * <p>A start object belongs to the snapshot at the clean shutdown of its generation. No newer snapshot can exist
+ * until another generation has started. The next start therefore needs one object, and no listing.
  */
 public final class Basebackups {
 
@@ -37,11 +37,15 @@ public final class Basebackups {
         this.beside = beside;
     }
 
-    /** Takes one round trip after a clean shutdown whose snapshot is made, and otherwise two. */
-    public Basebackup find(TimelineId timeline, int generation) throws IOException {
+    /**
+     * Takes one round trip after a clean shutdown whose snapshot is made, and otherwise two.
+     *
+     * @param previous the last generation that was started before the caller's
+     */
+    public Basebackup find(TimelineId timeline, int previous) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);
         CompletableFuture<List<String>> listing = Blocking.run(beside, store::names);
-        Optional<Basebackup> direct = startObject(timeline, generation - 1);
+        Optional<Basebackup> direct = startObject(timeline, previous);
         if (direct.isPresent()) {
             return direct.get();
         }
@@ -51,7 +55,7 @@ public final class Basebackups {
         }
         String newest = names.getLast();
         int itsGeneration = Integer.parseUnsignedInt(newest.substring(newest.indexOf('-') + 1), 16);
-        CompletableFuture<Optional<Basebackup>> earlier = itsGeneration == generation - 1
+        CompletableFuture<Optional<Basebackup>> earlier = itsGeneration == previous
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : Blocking.run(beside, () -> startObject(timeline, itsGeneration));
         Basebackup onlyManifest = withManifest(store.manifests() + newest, newest);
@@ -84,6 +88,6 @@ public final class Basebackups {
         if (manifest.length < MOST_MANIFEST_BYTES) {
             copies.addObject(key, manifest);
         }
-        return copies.build(name, Optional.empty());
+        return copies.build(name);
     }
 }

@@ -52,8 +52,7 @@ public final class HotBlocks {
 
     /** Reads the newest list. Blocks. */
     public Remembered newest() throws IOException {
-        Optional<String> key = newestKey();
-        return key.isPresent() ? read(key.get()) : Remembered.NOTHING;
+        return read(newestKey());
     }
 
     /** Returns the key of the newest list, if there is one. Blocks. */
@@ -62,8 +61,12 @@ public final class HotBlocks {
         return keys.isEmpty() ? Optional.empty() : Optional.of(keys.getLast());
     }
 
-    /** Reads the list with this key. Blocks. */
-    public Remembered read(String key) throws IOException {
+    /** Reads the list with this key, or returns an empty list. Blocks. */
+    public Remembered read(Optional<String> key) throws IOException {
+        return key.isPresent() ? read(key.get()) : Remembered.NOTHING;
+    }
+
+    private Remembered read(String key) throws IOException {
         try (CheckedZstd.Content in = CheckedZstd.open(objects.open(key))) {
             String text = new String(in.readNBytes(MOST_BYTES), StandardCharsets.US_ASCII);
             in.finish();

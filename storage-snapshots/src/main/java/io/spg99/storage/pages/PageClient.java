@@ -87,9 +87,9 @@ public final class PageClient implements PageService, AutoCloseable {
     }
 
     @Override
-    public Basebackup basebackup(TimelineId timeline, int generation) throws IOException {
+    public Basebackup basebackup(TimelineId timeline, int previous) throws IOException {
         return Basebackup.decode(
-                call(new PageRequest.Start(timeline, generation), 1).getFirst());
+                call(new PageRequest.Start(timeline, previous), 1).getFirst());
     }
 
     @Override

@@ -16,7 +16,7 @@ import java.util.List;
  *
  * <pre>
  * request  version u8, kind u8, timeline text, and by kind:
- *            'S' generation u32
+ *            'S' previous generation u32
  *            'B' number of ranges u16; for each: key text, offset u64, length u32
  *            'O' key text
  * answer   an optional 'W' (the Pageserver must ask the bucket first), then one of:
@@ -63,7 +63,7 @@ public final class PageProtocol {
         switch (request) {
             case PageRequest.Start start -> {
                 writeHead(out, 'S', request);
-                out.writeInt(start.generation());
+                out.writeInt(start.previous());
             }
             case PageRequest.Blocks blocks -> {
                 writeHead(out, 'B', request);

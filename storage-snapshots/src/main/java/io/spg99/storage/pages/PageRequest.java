@@ -10,7 +10,7 @@ public sealed interface PageRequest {
     /** The timeline that asks. The Pageserver shares its memory fairly among these. */
     TimelineId timeline();
 
-    record Start(TimelineId timeline, int generation) implements PageRequest {}
+    record Start(TimelineId timeline, int previous) implements PageRequest {}
 
     record Blocks(TimelineId timeline, List<ObjectRange> ranges) implements PageRequest {
 

@@ -17,8 +17,12 @@ public interface PageService {
     /** The limit of the ranges in one call of {@link #blocks}. */
     int MOST_RANGES = 256;
 
-    /** Returns what a generation needs to start from the timeline's newest snapshot. */
-    Basebackup basebackup(TimelineId timeline, int generation) throws IOException;
+    /**
+     * Returns what a generation needs to start from the timeline's newest snapshot.
+     *
+     * @param previous the last generation that was started before the caller's
+     */
+    Basebackup basebackup(TimelineId timeline, int previous) throws IOException;
 
     /**
      * Returns parts of layers as they are stored: compressed, and with checksums that the reader verifies.

@@ -17,12 +17,22 @@ public interface PageSource {
      * @param objects     for all of the generation's reads and writes of its timeline
      * @param store       the timeline's snapshots in {@code objects}
      * @param snapshot    empty if the timeline has none yet
-     * @param prewarmList the key of the newest prewarm list, if that is known without a listing
+     * @param prewarmList reads the newest prewarm list
      */
-    record Start(ObjectStore objects, SnapshotStore store, Optional<Manifest> snapshot, Optional<String> prewarmList) {}
+    record Start(ObjectStore objects, SnapshotStore store, Optional<Manifest> snapshot, PrewarmList prewarmList) {}
 
-    /** Finds the newest snapshot. Blocks. */
-    Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException;
+    @FunctionalInterface
+    interface PrewarmList {
+        /** Blocks. */
+        HotBlocks.Remembered read() throws IOException;
+    }
+
+    /**
+     * Finds the newest snapshot. Blocks.
+     *
+     * @param previous the last generation that was started before the caller's
+     */
+    Start start(TimelineId timeline, int previous, IndexCache indexes) throws IOException;
 
     /** Returns the store through which a timeline's objects are read. */
     ObjectStore objects(TimelineId timeline);
@@ -34,9 +44,9 @@ public interface PageSource {
     static PageSource local(ObjectStore objects) {
         return new PageSource() {
             @Override
-            public Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException {
+            public Start start(TimelineId timeline, int previous, IndexCache indexes) throws IOException {
                 SnapshotStore store = new SnapshotStore(objects, timeline, indexes);
-                return new Start(objects, store, store.newest(), Optional.empty());
+                return new Start(objects, store, store.newest(), new HotBlocks(objects, timeline)::newest);
             }
 
             @Override

@@ -71,9 +71,9 @@ public final class RemotePageSource implements PageSource {
     }
 
     @Override
-    public Start start(TimelineId timeline, int generation, IndexCache indexes) throws IOException {
-        Basebackup basebackup = ask(
-                timeline, service -> service.basebackup(timeline, generation), () -> direct.find(timeline, generation));
+    public Start start(TimelineId timeline, int previous, IndexCache indexes) throws IOException {
+        Basebackup basebackup =
+                ask(timeline, service -> service.basebackup(timeline, previous), () -> direct.find(timeline, previous));
         ObjectStore objects = basebackup.before(objects(timeline));
         SnapshotStore store = new SnapshotStore(objects, timeline, indexes);
         Optional<String> name = basebackup.snapshot();
@@ -86,7 +86,12 @@ public final class RemotePageSource implements PageSource {
                 snapshot = store.newest();
             }
         }
-        return new Start(objects, store, snapshot, basebackup.prewarmList());
+        HotBlocks lists = new HotBlocks(objects, timeline);
+        return new Start(
+                objects,
+                store,
+                snapshot,
+                basebackup.isStartObject() ? () -> lists.read(basebackup.prewarmList()) : lists::newest);
     }
 
     @Override

@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 class BasebackupTest {
 
     private static final String GOLDEN =
-            "53504742000000010019303030303030303030313430303041302d30303030303030320003686f74"
-                    + "0000000300086d616e6966657374ffffffffffffffff0000000301020300056c6179657200000000"
-                    + "0000001800000002040500056c6179657200000000000000640000000106679ba6c7";
+            "5350474200000001010019303030303030303030313430303041302d30303030303030320003686f"
+                    + "740000000300086d616e6966657374ffffffffffffffff0000000301020300056c61796572000000"
+                    + "000000001800000002040500056c6179657200000000000000640000000106050be1f4";
 
     private static Basebackup example() {
         return new Basebackup.Builder()
                 .addObject("manifest", new byte[] {1, 2, 3})
                 .addPart("layer", 24, new byte[] {4, 5})
                 .addPart("layer", 100, new byte[] {6})
-                .build("00000000014000A0-00000002", Optional.of("hot"));
+                .buildStartObject("00000000014000A0-00000002", Optional.of("hot"));
     }
 
     @Test
@@ -64,8 +64,7 @@ class BasebackupTest {
                 copied.set(from, to);
             }
             assertEquals(copied.cardinality(), builder.bytes());
-            Basebackup read =
-                    Basebackup.decode(builder.build("name", Optional.empty()).encode());
+            Basebackup read = Basebackup.decode(builder.build("name").encode());
             for (int i = 0; i < 50; i++) {
                 int from = random.nextInt(360);
                 int to = from + 1 + random.nextInt(40);

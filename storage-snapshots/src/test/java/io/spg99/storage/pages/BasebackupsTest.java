@@ -36,20 +36,20 @@ class BasebackupsTest {
         objects.putIfAbsent(
                 PageKeys.startObject(TIMELINE, 2),
                 new Basebackup.Builder()
-                        .build(SHUTDOWN_OF_2, Optional.of("list"))
+                        .buildStartObject(SHUTDOWN_OF_2, Optional.of("list"))
                         .encode());
     }
 
     @Test
     void givenNoSnapshot_whenAsked_thenThereIsNone() throws IOException {
-        assertEquals(Optional.empty(), basebackups.find(TIMELINE, 2).snapshot());
+        assertEquals(Optional.empty(), basebackups.find(TIMELINE, 1).snapshot());
     }
 
     @Test
     void givenACleanShutdown_whenTheNextGenerationAsks_thenItDoesNotWaitForAListing() throws IOException {
         shutDown2();
 
-        Basebackup found = new Basebackups(objects, neverRuns -> {}).find(TIMELINE, 3);
+        Basebackup found = new Basebackups(objects, neverRuns -> {}).find(TIMELINE, 2);
 
         assertEquals(Optional.of(SHUTDOWN_OF_2), found.snapshot());
     }
@@ -58,7 +58,7 @@ class BasebackupsTest {
     void givenLaterGenerationsWithoutASnapshot_whenAsked_thenTheOldStartObjectIsUsed() throws IOException {
         shutDown2();
 
-        assertEquals(Optional.of("list"), basebackups.find(TIMELINE, 7).prewarmList());
+        assertEquals(Optional.of("list"), basebackups.find(TIMELINE, 6).prewarmList());
     }
 
     @Test
@@ -66,7 +66,7 @@ class BasebackupsTest {
         shutDown2();
         objects.putIfAbsent(manifestKey(DURING_3), new byte[] {3});
 
-        Basebackup found = basebackups.find(TIMELINE, 4);
+        Basebackup found = basebackups.find(TIMELINE, 3);
 
         assertEquals(Optional.of(DURING_3), found.snapshot());
         assertArrayEquals(new byte[] {3}, found.object(manifestKey(DURING_3)).orElseThrow());
@@ -77,6 +77,6 @@ class BasebackupsTest {
         objects.putIfAbsent(manifestKey(SHUTDOWN_OF_2), new byte[] {2});
         objects.putIfAbsent(PageKeys.startObject(TIMELINE, 2), new byte[100]);
 
-        assertEquals(Optional.of(SHUTDOWN_OF_2), basebackups.find(TIMELINE, 3).snapshot());
+        assertEquals(Optional.of(SHUTDOWN_OF_2), basebackups.find(TIMELINE, 2).snapshot());
     }
 }

@@ -60,23 +60,22 @@ public final class CachedPageService implements PageService {
     /** Whether the answer needs no request to the bucket, as far as that is known beforehand. */
     boolean isCached(PageRequest request) {
         return switch (request) {
-            case PageRequest.Start start -> hasStartObject(start.timeline(), start.generation());
+            case PageRequest.Start start -> hasStartObject(start.timeline(), start.previous());
             case PageRequest.Blocks blocks -> blocks.ranges().stream().allMatch(cache::contains);
             case PageRequest.WholeObject object -> cache.contains(object.key());
         };
     }
 
-    private boolean hasStartObject(TimelineId timeline, int generation) {
-        return cache.contains(PageKeys.startObject(timeline, generation - 1));
+    private boolean hasStartObject(TimelineId timeline, int previous) {
+        return cache.contains(PageKeys.startObject(timeline, previous));
     }
 
     @Override
-    public Basebackup basebackup(TimelineId timeline, int generation) throws IOException {
+    public Basebackup basebackup(TimelineId timeline, int previous) throws IOException {
         return count(RequestCounters.Kind.BASEBACKUP, () -> {
-            Optional<Basebackup> cached = hasStartObject(timeline, generation)
-                    ? basebackups.startObject(timeline, generation - 1)
-                    : Optional.empty();
-            Basebackup basebackup = cached.isPresent() ? cached.get() : basebackups.find(timeline, generation);
+            Optional<Basebackup> cached =
+                    hasStartObject(timeline, previous) ? basebackups.startObject(timeline, previous) : Optional.empty();
+            Basebackup basebackup = cached.isPresent() ? cached.get() : basebackups.find(timeline, previous);
             if (basebackup.snapshot().isPresent() && pulling.add(timeline)) {
                 afterStart.execute(() -> pull(timeline, basebackup));
             }

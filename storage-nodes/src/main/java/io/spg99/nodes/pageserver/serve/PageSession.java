@@ -109,7 +109,7 @@ final class PageSession {
             return new PageProtocol.Answer.Data(
                     switch (request) {
                         case PageRequest.Start start ->
-                            List.of(service.basebackup(timeline, start.generation())
+                            List.of(service.basebackup(timeline, start.previous())
                                     .encode());
                         case PageRequest.Blocks blocks -> service.blocks(timeline, blocks.ranges());
                         case PageRequest.WholeObject object -> List.of(service.object(timeline, object.key()));

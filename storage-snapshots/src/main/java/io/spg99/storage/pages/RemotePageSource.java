@@ -55,11 +55,11 @@ public final class RemotePageSource implements PageSource {
         this.bucket = bucket;
         this.pageservers = pageservers;
         this.direct = new Basebackups(bucket, beside);
-        this.fromPageserver = timer("pageserver", meters);
-        this.fromBucket = timer("bucket", meters);
+        this.fromPageserver = readsFrom("pageserver", meters);
+        this.fromBucket = readsFrom("bucket", meters);
     }
 
-    private static Timer timer(String source, MeterRegistry meters) {
+    private static Timer readsFrom(String source, MeterRegistry meters) {
         return Timer.builder("spg99.page.reads")
                 .description("Requests of computes for snapshot data, by where the answer came from")
                 .tag("source", source)

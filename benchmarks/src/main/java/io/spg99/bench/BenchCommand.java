@@ -21,6 +21,7 @@ import picocli.CommandLine.Spec;
             CrashBench.class,
             FailoverBench.class,
             IdleBench.class,
+            LargeBench.class,
             ReadBench.class,
             RedoBench.class,
             RemoteBench.class,

@@ -108,7 +108,7 @@ final class StorageBench extends Benchmark {
         dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
     }
 
-    private static TimelineId timeline(DevProcess dev) {
+    static TimelineId timeline(DevProcess dev) {
         JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
         return new TimelineId(database.path("timeline_id").asText());
     }

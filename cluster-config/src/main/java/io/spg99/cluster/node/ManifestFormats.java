@@ -2,9 +2,9 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.ConfigException;
 import io.spg99.storage.snapshot.ManifestFormat;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -29,10 +29,10 @@ final class ManifestFormats {
 
     private static final String SETTING = "spg99.pageserver.max-manifest-version";
 
-    private final Clock clock;
+    private final InstantSource clock;
     private volatile Instant oldMemberMayReturnUntil = Instant.MIN;
 
-    ManifestFormats(Clock clock) {
+    ManifestFormats(InstantSource clock) {
         this.clock = clock;
     }
 
@@ -45,7 +45,7 @@ final class ManifestFormats {
         if (most != 2) {
             throw new ConfigException.BadValue(node.config().getValue(SETTING).origin(), SETTING, "use 1 or 2");
         }
-        ManifestFormats formats = new ManifestFormats(Clock.systemUTC());
+        ManifestFormats formats = new ManifestFormats(InstantSource.system());
         Cluster cluster = Cluster.get(node.system());
         // Every event counts, so that the time is noted before the member disappears from the cluster's state.
         cluster.subscriptions()

@@ -56,7 +56,7 @@ final class NodeList implements ClusterNodes {
                 .map(role -> role.substring(NAME.length()))
                 .findFirst()
                 .orElse(host);
-        roles.removeIf(role -> role.startsWith(NAME));
+        roles.removeIf(role -> role.startsWith(NAME) || role.equals(ManifestFormats.READS_VERSION_2));
         if (roles.contains(Role.COMPUTE.word())) {
             // It says the same.
             roles.remove(Role.GENERATION.word());

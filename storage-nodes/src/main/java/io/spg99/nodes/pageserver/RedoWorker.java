@@ -197,8 +197,7 @@ public final class RedoWorker implements SnapshotMaker {
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
         try {
             WalRecordWalker records = fetch(job, before, fetched);
-            long archived = 0;
-            WalArchiver.add(
+            long archived = WalArchiver.add(
                     archive(job), objects, fetched, job.history(), before.segmentSize(), before.walStart(), job.end());
             if (!records.checkpointEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
@@ -298,12 +297,21 @@ public final class RedoWorker implements SnapshotMaker {
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);
-        storedBytes.forget(timeline);
-        SnapshotRetention.Collected collected = SnapshotRetention.collect(store, clock.millis(), settings.retention());
-        if (!collected.deleted().isEmpty()) {
-            LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
+        try {
+            SnapshotRetention.Collected collected =
+                    SnapshotRetention.collect(store, clock.millis(), settings.retention());
+            if (!collected.deleted().isEmpty()) {
+                LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
+            }
+            return collected.more();
+        } finally {
+            storedBytes.forget(timeline);
         }
-        return collected.more();
+    }
+
+    @Override
+    public void forget(TimelineId timeline) {
+        storedBytes.forget(timeline);
     }
 
     private WalArchive archive(RedoJob job) {

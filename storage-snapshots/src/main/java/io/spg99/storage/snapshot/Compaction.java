@@ -29,14 +29,19 @@ final class Compaction {
     private final int[] quota;
 
     /**
-     * @param used    the blocks of each layer that the new snapshot needs
-     * @param changed the blocks that the snapshot writes or frees
+     * Copies nothing until {@link #plan} is called.
+     *
+     * @param used the blocks of each layer that the new snapshot needs
      */
-    Compaction(List<Layer> layers, int[] used, long changed, SnapshotLimits limits) {
+    Compaction(List<Layer> layers, int[] used, SnapshotLimits limits) {
         this.layers = layers;
         this.used = used;
         this.limits = limits;
         this.quota = new int[layers.size()];
+    }
+
+    /** @param changed the blocks that the snapshot writes or frees */
+    void plan(long changed) {
         long budget = Math.min(limits.mostBudget(), limits.leastBudget() + changed);
         long reserved = small().size() >= MOST_SMALL_LAYERS ? limits.leastBudget() : 0;
         mergeSmall(reserved + emptySparse(budget - reserved));

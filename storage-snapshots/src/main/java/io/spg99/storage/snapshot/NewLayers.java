@@ -44,8 +44,8 @@ final class NewLayers implements Closeable {
     }
 
     /** Adds one block, and appends its place to {@code runs}. */
-    void add(byte[] bytes, int offset, RunList runs) throws IOException {
-        System.arraycopy(bytes, offset, buffer, buffered * Blocks.SIZE, Blocks.SIZE);
+    void add(byte[] block, RunList runs) throws IOException {
+        System.arraycopy(block, 0, buffer, buffered * Blocks.SIZE, Blocks.SIZE);
         place(runs);
     }
 

@@ -4,9 +4,7 @@ import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.snapshot.SnapshotFile.Run;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,13 +30,13 @@ public final class SnapshotBuilder {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
 
-    private static final byte[] ZEROS = new byte[Blocks.SIZE];
-
+    private final SnapshotStore store;
     private final SnapshotReader before;
     private final DirectoryChanges changes;
+    private final Target target;
+    private final Path scratch;
     private final SnapshotLimits limits;
-    private final NewLayers layers;
-    private final NewManifest manifest;
+    private final Supplier<String> names;
 
     /**
      * Which state the directory is in.
@@ -61,17 +59,20 @@ public final class SnapshotBuilder {
         }
     }
 
-    private SnapshotBuilder(
+    SnapshotBuilder(
+            SnapshotStore store,
             SnapshotReader before,
             DirectoryChanges changes,
-            SnapshotLimits limits,
-            NewLayers layers,
-            NewManifest manifest) {
+            Target target,
+            Path scratch,
+            SnapshotLimits limits) {
+        this.store = store;
         this.before = before;
         this.changes = changes;
+        this.target = target;
+        this.scratch = scratch;
         this.limits = limits;
-        this.layers = layers;
-        this.manifest = manifest;
+        this.names = target.names();
     }
 
     /**
@@ -93,41 +94,29 @@ public final class SnapshotBuilder {
             Path scratch)
             throws IOException {
         DirectoryChanges changes = DirectoryChanges.find(before, directory, untouched, through);
-        return build(store, before, changes, target, scratch, SnapshotLimits.DEFAULT);
+        return new SnapshotBuilder(store, before, changes, target, scratch, SnapshotLimits.DEFAULT).build();
     }
 
-    static Manifest build(
-            SnapshotStore store,
-            SnapshotReader before,
-            DirectoryChanges changes,
-            Target target,
-            Path scratch,
-            SnapshotLimits limits)
-            throws IOException {
-        Supplier<String> names = target.names();
-        boolean withTables = switch (target.format()) {
-            case VERSION_1 -> false;
-            case UNCHANGED -> before.manifest().hasTables();
-            case VERSION_2_IF_LARGE -> before.manifest().hasTables() || isLarge(changes, limits);
-        };
-        NewManifest manifest = new NewManifest(store, before.manifest(), withTables, limits, names);
-        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch)) {
-            new SnapshotBuilder(before, changes, limits, layers, manifest).writeFiles();
-            return manifest.finish(target, changes.directories(), layers.finish());
+    Manifest build() throws IOException {
+        try {
+            return build(true);
+        } catch (CorruptSnapshotException e) {
+            // Commits would soon wait if damage in blocks that nobody changes stopped all snapshots.
+            LOG.error(
+                    "trying the snapshot without compaction: timeline={} reason={}", store.timeline(), e.getMessage());
+            return build(false);
         }
     }
 
-    private static boolean isLarge(DirectoryChanges changes, SnapshotLimits limits) {
-        return changes.files().stream()
-                        .mapToLong(FileChange::mostRuns)
-                        .filter(runs -> runs > limits.inlineRuns())
-                        .sum()
-                > limits.version2Runs();
-    }
-
-    private void writeFiles() throws IOException {
-        Compaction compaction = planCompaction();
-        Set<String> moved = tablesToMove();
+    private Manifest build(boolean compacts) throws IOException {
+        NewManifest manifest = new NewManifest(store, before.manifest(), usesTables(), limits, names);
+        int[] used = before.manifest().blocksInUse();
+        long changed = subtractReplaced(used, manifest);
+        Compaction compaction = new Compaction(before.manifest().layers(), used, limits);
+        if (compacts) {
+            compaction.plan(changed);
+        }
+        Set<String> moved = compacts ? tablesToMove() : Set.of();
         List<FileChange> rewritten = new ArrayList<>();
         for (FileChange file : changes.files()) {
             SnapshotFile known = file.known();
@@ -140,17 +129,46 @@ public final class SnapshotBuilder {
                 rewritten.add(file);
             }
         }
-        before.tables().forEach(known(rewritten), (i, runs) -> rewrite(rewritten.get(i), runs, compaction));
+        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch)) {
+            before.tables().forEach(known(rewritten), (i, old) -> {
+                FileChange file = rewritten.get(i);
+                manifest.release(file.known(), old);
+                manifest.add(
+                        file.known().path(),
+                        file.size(),
+                        new FileRewrite(old, compaction, layers).apply(file, changes.root()));
+            });
+            return manifest.finish(target, changes.directories(), layers.finish());
+        }
+    }
+
+    private boolean usesTables() {
+        return switch (target.format()) {
+            case VERSION_1 -> false;
+            case UNCHANGED -> before.manifest().hasTables();
+            case VERSION_2_IF_LARGE -> before.manifest().hasTables() || runsOfFragmentedFiles() > limits.version2Runs();
+        };
+    }
+
+    private long runsOfFragmentedFiles() {
+        return changes.files().stream()
+                .mapToLong(FileChange::mostRuns)
+                .filter(runs -> runs > limits.inlineRuns())
+                .sum();
     }
 
     private static List<SnapshotFile> known(List<FileChange> files) {
         return files.stream().map(FileChange::known).toList();
     }
 
-    private Compaction planCompaction() throws IOException {
-        int[] used = before.manifest().blocksInUse();
+    /**
+     * Subtracts the blocks that are overwritten, truncated or dropped from those in use in each layer.
+     *
+     * @return the size of the change: the blocks that it writes or frees, whichever are more
+     */
+    private long subtractReplaced(int[] used, NewManifest manifest) throws IOException {
         long usedBefore = Arrays.stream(used).asLongStream().sum();
-        subtractDropped(used);
+        subtractDropped(used, manifest);
         List<FileChange> changed =
                 changes.files().stream().filter(file -> !file.isNone()).toList();
         before.tables().forEach(known(changed), (i, runs) -> {
@@ -165,11 +183,11 @@ public final class SnapshotBuilder {
         long freed = usedBefore - Arrays.stream(used).asLongStream().sum();
         long written =
                 changed.stream().mapToLong(file -> file.written().cardinality()).sum();
-        return new Compaction(before.manifest().layers(), used, Math.max(freed, written), limits);
+        return Math.max(freed, written);
     }
 
     /** Dropping a relation is the remedy for its damaged run table, so that damage must not stop the snapshot. */
-    private void subtractDropped(int[] used) throws IOException {
+    private void subtractDropped(int[] used, NewManifest manifest) throws IOException {
         Set<String> continued = new HashSet<>();
         changes.files().stream()
                 .filter(file -> file.known().size() > 0)
@@ -220,46 +238,5 @@ public final class SnapshotBuilder {
             }
         }
         return moved;
-    }
-
-    private void rewrite(FileChange file, FileRuns old, Compaction compaction) throws IOException {
-        RunList runs = new RunList();
-        if (file.written().isEmpty()) {
-            carryOver(old.of(0, file.blocks()), compaction, runs);
-        } else {
-            Path path = changes.root().resolve(file.known().path());
-            try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-                byte[] block = new byte[Blocks.SIZE];
-                int next = 0;
-                for (int at = file.written().nextSetBit(0);
-                        at >= 0;
-                        at = file.written().nextSetBit(next)) {
-                    carryOver(old.of(next, at - next), compaction, runs);
-                    DirectoryChanges.read(channel, at, file.size(), block);
-                    if (Arrays.equals(block, ZEROS)) {
-                        runs.add(1, SnapshotFile.ZEROS, 0);
-                    } else {
-                        layers.add(block, 0, runs);
-                    }
-                    next = at + 1;
-                }
-                carryOver(old.of(next, file.blocks() - next), compaction, runs);
-            }
-        }
-        manifest.release(file.known(), old);
-        manifest.add(file.known().path(), file.size(), runs.finish());
-    }
-
-    /** Appends unchanged blocks. They stay where they are, unless compaction copies them. */
-    private void carryOver(List<Run> unchanged, Compaction compaction, RunList runs) throws IOException {
-        for (Run run : unchanged) {
-            int copied = compaction.take(run);
-            if (copied > 0) {
-                layers.copy(run.part(run.first(), run.first() + copied), runs);
-            }
-            if (copied < run.count()) {
-                runs.add(run.count() - copied, run.layer(), run.position() + copied);
-            }
-        }
     }
 }

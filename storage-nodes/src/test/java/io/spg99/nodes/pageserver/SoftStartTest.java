@@ -255,7 +255,8 @@ class SoftStartTest {
             Scan without = bitmapScan(timeline, connection, 0, 1);
             Scan with = bitmapScan(timeline, connection, 64, 50_001);
             assertTrue(without.misses > 100, "each block is missing: " + without);
-            assertTrue(with.ahead > without.ahead + 100, "asked ahead: " + with + " without: " + without);
+            // From a far source, each of the 126 misses would bring the seven other blocks of its group.
+            assertTrue(with.ahead > 7 * 126, "asked ahead: " + with + " without: " + without);
             assertTrue(with.misses < without.misses, with + " without: " + without);
             assertTrue(with.waited < without.waited / 2, with + " without: " + without);
         }

@@ -1,17 +1,23 @@
 package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalFetch;
+import io.spg99.storage.safekeeper.WalSink;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.TestCa;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WalArchiverTest {
 
     private static final int SEGMENT = 1024;
+    private static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");
 
     @TempDir
     Path directory;
@@ -35,7 +42,7 @@ class WalArchiverTest {
     @BeforeEach
     void open() throws IOException {
         objects = new LocalObjectStore(directory.resolve("objects"));
-        archive = new WalArchive(objects, new TimelineId("0123456789abcdef0123456789abcdef"), SEGMENT);
+        archive = new WalArchive(objects, TIMELINE, SEGMENT);
     }
 
     private static Lsn at(int segment, int offset) {
@@ -46,7 +53,9 @@ class WalArchiverTest {
         for (int segment = from; segment < to; segment++) {
             String name =
                     archive.key(history, segment).substring(archive.prefix().length());
-            Files.write(directory.resolve(name), new byte[SEGMENT]);
+            byte[] content = new byte[SEGMENT];
+            Arrays.fill(content, (byte) segment);
+            Files.write(directory.resolve(name), content);
         }
         listed.clear();
         put.clear();
@@ -96,5 +105,25 @@ class WalArchiverTest {
 
         assertEquals(objects.size(archive.prefix()), sum);
         assertEquals(0, add(history, 6, 7));
+    }
+
+    @Test
+    void givenNoSafekeeper_whenWalIsFetched_thenTheArchiveDeliversItInOrderUpToItsEnd() throws IOException {
+        WalHistory history = WalHistory.of(1, at(1, 0)).append(2, at(5, 9));
+        add(history, 1, 12);
+        WalFetch fetch = new WalFetch(TIMELINE, new TestCa(directory).issue("reader"), "test");
+        Lsn[] next = {at(1, 100)};
+        WalSink sink = (position, bytes) -> {
+            assertEquals(next[0], position);
+            assertEquals(position.segment(SEGMENT), bytes.get(bytes.position()));
+            next[0] = position.plus(bytes.remaining());
+        };
+
+        archive.fetch(fetch, List.of(), history, next[0], at(10, 7), sink);
+        assertEquals(at(10, 7), next[0]);
+
+        assertThrows(
+                ReplicationException.class, () -> archive.fetch(fetch, List.of(), history, next[0], at(14, 0), sink));
+        assertEquals(at(12, 0), next[0]);
     }
 }

@@ -34,8 +34,8 @@ final class BlockFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
 
     /**
-     * Read-ahead waits while this many requests (24 MB) are in flight. A generation has more threads for its source than
-     * that, so a read of PostgreSQL finds a free one.
+     * Read-ahead waits while this many requests (24 MB) are in flight. A generation has more threads than that for a
+     * remote source, so a read of PostgreSQL finds a free one.
      */
     static final int MOST_REQUESTS = 48;
 
@@ -247,7 +247,7 @@ final class BlockFetcher {
         }
     }
 
-    /** Fetches a missing block with those that are compressed together with it, and returns how many that are. */
+    /** Fetches a missing block with those that are compressed together with it, and returns their number. */
     private int fetchGroup(int file, int block) {
         if (map.state(file, block) != PresenceMap.MISSING) {
             return 0;

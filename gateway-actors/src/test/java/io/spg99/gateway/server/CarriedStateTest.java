@@ -13,7 +13,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Properties;
@@ -22,11 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,46 +29,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Sessions whose server connection others use in between, and what cannot be put up again: stock PostgreSQL lives on and fails the
  * statement that needs it.
  */
-@ExtendWith(SharedPostgres.class)
-class CarriedStateTest {
-
-    private static TestPostgres postgres;
-    private static GatewayFixture gateway;
-
-    private final List<Connection> open = new ArrayList<>();
-
-    @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
-        postgres = shared;
-        gateway = new GatewayFixture(postgres, "");
-        gateway.databases.serverConnections(2);
-        gateway.databases.awake();
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        gateway.stop();
-    }
-
-    @AfterEach
-    void close() throws SQLException {
-        for (Connection connection : open) {
-            connection.close();
-        }
-    }
+class CarriedStateTest extends TwoServerConnections {
 
     private Connection connect() throws SQLException {
-        return connect("");
+        return connectWith();
     }
 
     private Connection connect(String options) throws SQLException {
-        Properties properties = gateway.properties();
-        if (!options.isEmpty()) {
-            properties.setProperty("options", options);
-        }
-        Connection connection = gateway.connect(properties);
-        open.add(connection);
-        return connection;
+        return options.isEmpty() ? connectWith() : connectWith("options", options);
     }
 
     /** Whatever server connection was used last is taken by another client until all is asserted. */

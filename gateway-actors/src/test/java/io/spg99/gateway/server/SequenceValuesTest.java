@@ -21,15 +21,10 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** currval and lastval of sessions that share two server connections. */
-@ExtendWith(SharedPostgres.class)
-class SequenceValuesTest {
+class SequenceValuesTest extends TwoServerConnections {
 
     private static final String SCHEMA = """
             CREATE SCHEMA %1$s; SET search_path = %1$s;
@@ -70,50 +65,12 @@ class SequenceValuesTest {
             "DISCARD SEQUENCES",
             "DISCARD ALL");
 
-    private static TestPostgres postgres;
-    private static GatewayFixture gateway;
-
-    private final List<Connection> open = new ArrayList<>();
-
-    @BeforeAll
-    static void start(TestPostgres shared) throws Exception {
-        postgres = shared;
-        gateway = new GatewayFixture(postgres, "wake-notice-after = 60s");
-        gateway.databases.serverConnections(2);
-        gateway.databases.awake();
-    }
-
-    @AfterAll
-    static void stop() throws Exception {
-        gateway.stop();
-    }
-
-    @AfterEach
-    void close() throws SQLException {
-        for (Connection connection : open) {
-            connection.close();
-        }
-    }
-
-    private Connection connect(String... keysAndValues) throws SQLException {
-        Connection connection = gateway.connect(with(gateway.properties(), keysAndValues));
-        open.add(connection);
-        return connection;
-    }
-
     private Connection connectDirectly(String... keysAndValues) throws SQLException {
         String url = "jdbc:postgresql://127.0.0.1:%d/%s?sslmode=disable&user=%s"
                 .formatted(postgres.port(), TestPostgres.DATABASE, TestPostgres.USER);
         Connection connection = DriverManager.getConnection(url, with(new Properties(), keysAndValues));
         open.add(connection);
         return connection;
-    }
-
-    private static Properties with(Properties properties, String... keysAndValues) {
-        for (int i = 0; i < keysAndValues.length; i += 2) {
-            properties.setProperty(keysAndValues[i], keysAndValues[i + 1]);
-        }
-        return properties;
     }
 
     private static List<String> shown(Connection connection, String sql) throws Exception {
@@ -136,11 +93,11 @@ class SequenceValuesTest {
         List<Connection> pooled = new ArrayList<>();
         List<Connection> direct = new ArrayList<>();
         for (String mode : List.of("simple", "extended", "extendedCacheEverything")) {
-            pooled.add(connect("currentSchema", "pooled", "preferQueryMode", mode, "prepareThreshold", "1"));
+            pooled.add(connectWith("currentSchema", "pooled", "preferQueryMode", mode, "prepareThreshold", "1"));
             direct.add(connectDirectly("currentSchema", "direct", "preferQueryMode", mode, "prepareThreshold", "1"));
         }
         // While it is in a transaction, all others share one server connection, so a pin would stop them.
-        Connection holder = connect();
+        Connection holder = connectWith();
         holder.setAutoCommit(false);
         Random random = Seed.random();
         for (int step = 0; step < Rounds.of(1_500, 50_000); step++) {
@@ -157,11 +114,11 @@ class SequenceValuesTest {
 
     @Test
     void givenAnInsert_whenAnotherClientTakesItsServerConnection_thenLastvalWorksTheFirstTime() throws Exception {
-        Connection client = connect();
+        Connection client = connectWith();
         execute(client, "CREATE TABLE first_time (id serial)");
         String backend = query(client, "INSERT INTO first_time DEFAULT VALUES RETURNING pg_backend_pid()");
         // Two others take both server connections, and the one that has not got the client's gives it back.
-        List<Connection> others = List.of(connect(), connect());
+        List<Connection> others = List.of(connectWith(), connectWith());
         for (Connection other : others) {
             execute(other, "BEGIN; INSERT INTO first_time DEFAULT VALUES");
         }
@@ -175,7 +132,7 @@ class SequenceValuesTest {
 
     @Test
     void givenAValue_whenTheDatabaseSleepsOrItsWriterMoves_thenTheSessionKeepsIt() throws Exception {
-        Connection client = connect();
+        Connection client = connectWith();
         execute(client, "CREATE SEQUENCE moving START 41; SELECT nextval('moving')");
         for (LeaseEvent.Reason reason : List.of(LeaseEvent.Reason.STOPPED, LeaseEvent.Reason.WRITER_LOST)) {
             gateway.replaceWriter(reason);
@@ -186,7 +143,7 @@ class SequenceValuesTest {
 
     @Test
     void givenASequenceWithACache_thenNoNumberIsGivenTwice_andInsertsDoNotWasteTheCache() throws Exception {
-        List<Connection> clients = List.of(connect(), connect(), connect());
+        List<Connection> clients = List.of(connectWith(), connectWith(), connectWith());
         execute(clients.getFirst(), "CREATE SEQUENCE cached CACHE 50");
         String[] last = new String[clients.size()];
         Set<String> given = new HashSet<>();
@@ -210,7 +167,7 @@ class SequenceValuesTest {
 
     @Test
     void givenMoreSequencesThanAreCarried_thenTheOldestValueIsForgotten_andTheNewestAreRight() throws Exception {
-        Connection client = connect();
+        Connection client = connectWith();
         execute(client, """
                 CREATE SCHEMA many; CREATE SEQUENCE many.oldest;
                 DO 'BEGIN FOR i IN 1..1000 LOOP
@@ -230,7 +187,7 @@ class SequenceValuesTest {
     @Test
     void givenARoleWithoutRightsOnTheSequence_thenItCannotReadTheCarriedValue() throws Exception {
         postgres.admin("CREATE ROLE no_sequences; GRANT no_sequences TO " + TestPostgres.USER);
-        Connection client = connect();
+        Connection client = connectWith();
         execute(client, "CREATE SEQUENCE guarded; SELECT nextval('guarded'); SET ROLE no_sequences");
         gateway.replaceWriter(LeaseEvent.Reason.STOPPED);
 
@@ -242,7 +199,7 @@ class SequenceValuesTest {
 
     @Test
     void givenSessionMode_thenLastvalOfAnEarlierTransactionWorksTheFirstTime() throws Exception {
-        Connection client = connect("options", "-c spg99.pool_mode=session");
+        Connection client = connectWith("options", "-c spg99.pool_mode=session");
         execute(client, "CREATE SEQUENCE of_a_session START 7; SELECT nextval('of_a_session')");
         assertEquals("7", query(client, "SELECT lastval()"));
     }

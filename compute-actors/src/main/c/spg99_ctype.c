@@ -71,7 +71,7 @@ spg99_ctype_begin(FunctionCallInfo call)
     LockSharedObject(DatabaseRelationId, MyDatabaseId, 0, AccessExclusiveLock);
     TerminateOtherDBBackends(MyDatabaseId);
     if (CountOtherDBBackends(MyDatabaseId, &backends, &prepared))
-        fail(ERRCODE_OBJECT_IN_USE, "other sessions do not end", "Try again.");
+        fail(ERRCODE_OBJECT_IN_USE, "other sessions of this database did not end in time", "Try again.");
     changed = true;
     pg_perm_setlocale(LC_CTYPE, "C.UTF-8");
     database_ctype_is_c = false;

@@ -114,7 +114,7 @@ request_promotion(void)
 
     promote_when_replayed = false;
     if (file < 0)
-        refuse("the file promote cannot be made");
+        refuse("cannot create the file promote");
     close(file);
     raise(SIGUSR2);
 }
@@ -224,7 +224,7 @@ read_line(char *line, size_t size)
         if (count < 0 && errno == EINTR)
             continue;
         if (count != 1 || length == size - 1)
-            refuse("the start was given up");
+            refuse("the start was abandoned");
         if (line[length] == '\n')
             break;
         length++;

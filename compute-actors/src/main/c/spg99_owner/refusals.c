@@ -7,6 +7,7 @@
  */
 #include "owner.h"
 
+#define CANNOT_LOAD "could not load library \""
 #define CREATE_DATABASE "POST /v2/tenants/{tenant}/dbs"
 #define SCALE "POST /v2/tenants/{tenant}/dbs/{database}/scale"
 
@@ -130,6 +131,26 @@ hint_for(const ErrorData *error)
     return NULL;
 }
 
+/* An extension such as plperl can be installed and still lack a system library. Its error shows the server's paths. */
+static void
+explain_missing_library(ErrorData *error)
+{
+    char *directory = pstrdup(error->message + strlen(CANNOT_LOAD));
+    char *slash;
+
+    directory[strcspn(directory, "\"")] = '\0';
+    slash = strrchr(directory, '/');
+    if (slash != NULL)
+    {
+        size_t length = (size_t) (slash + 1 - directory);
+
+        slash[1] = '\0';
+        for (char *at = strstr(error->message, directory); at != NULL; at = strstr(at, directory))
+            memmove(at, at + length, strlen(at + length) + 1);
+    }
+    error->hint = pstrdup("The operator must install the libraries that this extension needs on the compute nodes.");
+}
+
 /* A hint that a tenant can follow stays, and so does whatever a function has raised. */
 void
 add_hint(ErrorData *error)
@@ -141,6 +162,8 @@ add_hint(ErrorData *error)
 
     if (hint != NULL)
         error->hint = pstrdup(hint); /* PostgreSQL frees it. */
+    else if (!raised && error->elevel == ERROR && error->message != NULL && begins_with(error->message, CANNOT_LOAD))
+        explain_missing_library(error);
 }
 
 /*** Statements ***/
@@ -214,7 +237,7 @@ check_alter_role(const AlterRoleStmt *statement)
     if (find_role_option(statement->options, "password") != NULL &&
         get_rolespec_oid(statement->role, true) == database_owner())
         refuse("change the password of the database's owner",
-               "It is the tenant's, for all of its databases, and the API gives a new one: "
+               "All databases of the tenant share this password. Change it with 'spg99 tenant rotate' or "
                "POST /v2/tenants/{tenant}/credentials/rotate.");
 }
 
@@ -224,8 +247,8 @@ check_rename(const RenameStmt *statement)
     if (statement->renameType == OBJECT_ROLE)
         check_role_name(statement->newname);
     if (statement->renameType == OBJECT_DATABASE)
-        refuse("rename database", "Its name is part of the address that clients have. Create another one through the "
-                                  "API: " CREATE_DATABASE ".");
+        refuse("rename database", "The name is part of the clients' connection strings. Create another database "
+                                  "through the API: " CREATE_DATABASE ".");
 }
 
 void

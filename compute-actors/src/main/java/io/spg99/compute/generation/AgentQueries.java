@@ -79,7 +79,7 @@ final class AgentQueries {
         } catch (SQLException e) {
             // Any error but a timeout is an answer, too.
             if (e.getCause() instanceof SocketTimeoutException) {
-                throw new IOException("PostgreSQL answers nobody: limit=" + PROBE_TIMEOUT, e);
+                throw new IOException("PostgreSQL does not respond: limit=" + PROBE_TIMEOUT, e);
             }
         }
     }
@@ -108,7 +108,7 @@ final class AgentQueries {
         try {
             return pollStatements(watch, writer, List.of()).executed();
         } catch (SQLException e) {
-            LOG.info("what the last statements took is not known: reason={}", e.toString());
+            LOG.info("cannot read the final statement statistics: reason={}", e.toString());
             return List.of();
         }
     }
@@ -124,7 +124,7 @@ final class AgentQueries {
         try (Connection connection = AgentSession.open(socket)) {
             if (repair) {
                 if (ManagedConfiguration.apply(connection, spec)) {
-                    LOG.info("an owner's way in was mended: database={}", spec.databaseId());
+                    LOG.info("the owner's ability to log in was restored: database={}", spec.databaseId());
                 }
                 disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
             }
@@ -154,7 +154,7 @@ final class AgentQueries {
         if (OwnerLibrary.hasRefusedOwner(pgdata)) {
             try (Connection connection = database.connect()) {
                 if (OwnerLibrary.disableLoginTriggers(connection)) {
-                    LOG.info("a login trigger that kept the owner out was disabled: database={}", spec.databaseId());
+                    LOG.info("a login trigger that locked the owner out was disabled: database={}", spec.databaseId());
                 }
             }
             OwnerLibrary.forgetRefused(pgdata);

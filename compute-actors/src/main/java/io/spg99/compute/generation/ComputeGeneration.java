@@ -277,7 +277,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private void prepare() {
-        become(PREPARING, "its turn has come");
+        become(PREPARING, "admitted from the start queue");
         admission.limitHoldTime();
         startup.provision();
         if (startup.hasRecovery()) {
@@ -316,10 +316,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         if (spec.prepareOnly()) {
             // A candidate may follow for any length of time.
             timers.cancel(DEADLINE);
-            become(FOLLOWING, "its first WAL is there");
+            become(FOLLOWING, "its initial WAL was fetched");
             standby.start(startup.recovery());
         } else {
-            become(STARTING, "its WAL is there");
+            become(STARTING, "its WAL was fetched");
             setDeadline(node.settings().startDeadline());
             startup.launch();
         }
@@ -383,7 +383,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         } else {
             deferredTasks.schedule();
         }
-        become(SERVING, "managed configuration holds");
+        become(SERVING, "managed configuration applied");
         ActorRef<GenerationCommand> self = getContext().getSelf();
         ServerLogs.Listener listener = new ServerLogs.Listener(
                 () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
@@ -474,7 +474,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         } else if ((state == PREPARING || state == STARTING) && startup.canTryAnotherPort(process)) {
             startup.tryAnotherPort();
         } else {
-            String reason = "PostgreSQL ended by itself: state=" + state + " status=" + exit.status() + " log="
+            String reason = "PostgreSQL exited unexpectedly: state=" + state + " status=" + exit.status() + " log="
                     + process.lastError();
             end(state == SERVING ? new Cause.Crashed(reason) : new Cause.Failed(reason));
         }

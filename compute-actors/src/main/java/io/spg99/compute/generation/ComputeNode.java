@@ -102,9 +102,9 @@ public class ComputeNode implements AutoCloseable {
         this.provisioner = new ServerProvisioner(
                 runDirectory, images, configuration, launcher, logs, cleanup, blocking, settings.spareProfile());
         if (guard.isEmpty()) {
-            LOG.warn(
-                    "running without the guard, for it was not built: a commit that is cancelled while it waits for the"
-                            + " quorum becomes visible without it (W8); install a C compiler and build again");
+            LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
+                    + " while it waits for the quorum becomes visible before it is durable;"
+                    + " install a C compiler and build again");
         }
     }
 

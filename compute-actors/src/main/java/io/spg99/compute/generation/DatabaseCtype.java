@@ -1,11 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -69,7 +67,7 @@ final class DatabaseCtype {
         try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS)) {
             connection.setAutoCommit(false);
             try (Statement statement = connection.createStatement()) {
-                statement.execute(script());
+                statement.execute(ClassPathText.read(DatabaseCtype.class, "ctype.sql"));
                 connection.commit();
                 boolean free = isFree(statement);
                 if (free) {
@@ -79,11 +77,11 @@ final class DatabaseCtype {
                 LOG.info(
                         free
                                 ? "the database's LC_CTYPE is C.UTF-8 now: database={}"
-                                : "the database's LC_CTYPE stays C until its owner renews it, for the sake of its indexes:"
-                                        + " database={}",
+                                : "the database's LC_CTYPE stays C, because indexes depend on it,"
+                                        + " until its owner renews it: database={}",
                         spec.databaseId());
             }
-        } catch (IOException | SQLException e) {
+        } catch (SQLException e) {
             LOG.warn(
                     "the database's LC_CTYPE stays C, its owner can renew it: database={} reason={}",
                     spec.databaseId(),
@@ -94,15 +92,6 @@ final class DatabaseCtype {
     private static boolean isFree(Statement statement) throws SQLException {
         try (ResultSet row = statement.executeQuery(IS_FREE)) {
             return row.next() && row.getBoolean(1);
-        }
-    }
-
-    private static String script() throws IOException {
-        try (InputStream in = DatabaseCtype.class.getResourceAsStream("ctype.sql")) {
-            if (in == null) {
-                throw new FileNotFoundException("not on the class path: resource=ctype.sql");
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 }

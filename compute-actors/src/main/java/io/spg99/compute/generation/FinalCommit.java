@@ -70,7 +70,7 @@ final class FinalCommit implements AutoCloseable {
         try {
             sequences.write(() -> {});
         } catch (SQLException e) {
-            LOG.info("sequences were not settled, some go on a few values later: reason={}", e.toString());
+            LOG.info("cannot save the exact state of sequences, so some will skip values: reason={}", e.toString());
         }
         try (Statement statement = connection.createStatement()) {
             statement.execute(LAST);

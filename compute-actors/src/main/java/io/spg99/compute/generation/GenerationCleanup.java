@@ -77,7 +77,7 @@ final class GenerationCleanup {
             try {
                 PostgresProcess.removeRemains(pgdata);
             } catch (IOException e) {
-                LOG.warn("processes of a generation are left: pgdata={} reason={}", pgdata, e.toString());
+                LOG.warn("cannot end all processes of a generation: pgdata={} reason={}", pgdata, e.toString());
             }
         }
         trash.close();

@@ -56,11 +56,12 @@ final class GenerationFiles {
         Path pgdata = run.pgdata(spec);
         Lsn redo = PgControl.read(pgdata).redo();
         if (redo.isAfter(recovery.end())) {
-            throw new IOException("the files are newer than the WAL is to be: redo=" + redo + " end=" + recovery.end());
+            throw new IOException(
+                    "the data files are newer than the end of the WAL: redo=" + redo + " end=" + recovery.end());
         }
         PgWalDirectory pgWal = walDirectory(spec, recovery, redo);
         if (recovery.end().isBefore(spec.base().end())) {
-            throw new IOException("WAL would end before the image does: end=" + recovery.end() + " image="
+            throw new IOException("the WAL ends before the base image: end=" + recovery.end() + " image="
                     + spec.base().end());
         }
         Lsn from = PgWalDirectory.needed(redo);
@@ -105,7 +106,8 @@ final class GenerationFiles {
                             writer.socket().orElseThrow()));
         } catch (IOException e) {
             LOG.info(
-                    "the generation goes on reading an older snapshot for now: database={} generation={} reason={}",
+                    "cannot switch to the newest snapshot, still reading an older one:"
+                            + " database={} generation={} reason={}",
                     spec.databaseId(),
                     spec.generation(),
                     e.toString());

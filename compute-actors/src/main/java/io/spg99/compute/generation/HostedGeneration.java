@@ -123,7 +123,12 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
 
     private Behavior<Message> onOwnerGone() {
         if (ended.isEmpty()) {
-            getContext().getLog().info("generation {} ends: its owner is gone, or its owner's node: {}", number, owner);
+            getContext()
+                    .getLog()
+                    .info(
+                            "stopping generation {} because its Database actor, or that actor's node, is gone: {}",
+                            number,
+                            owner);
         }
         return Behaviors.stopped();
     }

@@ -110,7 +110,7 @@ final class LoginSync {
                 releaseSessions(batch);
             }
         } else {
-            onFailed("the catalog has not saved them");
+            onFailed("the catalog did not save the logins");
         }
     }
 
@@ -126,7 +126,7 @@ final class LoginSync {
     }
 
     void onFailed(String reason) {
-        context.log().info("logins may be known late: reason={}", reason);
+        context.log().info("cannot publish changed logins, so the Gateways may learn of them late: reason={}", reason);
         sent = Optional.empty();
         syncLater();
         Duration doubled = pause.multipliedBy(2);

@@ -113,7 +113,7 @@ final class ManagedConfiguration {
                 }
             }
         } catch (SQLException e) {
-            throw new IOException("running transactions are not known", e);
+            throw new IOException("cannot list the running transactions", e);
         }
         return running;
     }

@@ -1,10 +1,8 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
+import io.spg99.storage.file.ClassPathText;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -14,7 +12,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +54,7 @@ final class OverdueMaintenance {
                     FROM pg_database) databases
             GROUP BY xids, multixacts""";
 
-    private static final String OVERDUE = resource("overdue.sql");
+    private static final String OVERDUE = ClassPathText.read(OverdueMaintenance.class, "overdue.sql");
 
     /** A worker is throttled, and one that prevents wraparound never gives way. Its table is among the overdue ones. */
     private static final String CANCEL_AUTOVACUUM = """
@@ -138,14 +135,6 @@ final class OverdueMaintenance {
         }
         if (failed > 0) {
             LOG.info("maintenance commands have failed: database={} failed={}", spec.databaseId(), failed);
-        }
-    }
-
-    private static String resource(String name) {
-        try (InputStream in = Objects.requireNonNull(OverdueMaintenance.class.getResourceAsStream(name), name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 }

@@ -70,7 +70,7 @@ public final class Placement
                                         .map(host -> new Place(Optional.of(host))),
                                 Stream.of(Place.HERE))
                         .toList();
-                context.getLog().info("nodes with generations, this one included: {}", places.size());
+                context.getLog().info("nodes that can run generations, including this one: {}", places.size());
                 return Behaviors.same();
             });
         });

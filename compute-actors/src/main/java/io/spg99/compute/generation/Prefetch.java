@@ -39,7 +39,7 @@ final class Prefetch<T> {
         try {
             return work.get();
         } catch (InterruptedException e) {
-            throw new InterruptedIOException("interrupted while a generation's files were laid");
+            throw new InterruptedIOException("interrupted while writing a generation's files");
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
         }

@@ -87,7 +87,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
                 context.messageAdapter(GenerationHost.Begun.class, begun -> new Begun(begun.generation()))));
         context.getLog()
                 .info(
-                        "database={} generation={} begins on another node: {}",
+                        "database={} generation={} starts on another node: {}",
                         spec.databaseId(),
                         number,
                         host.path().address());

@@ -124,7 +124,7 @@ final class Shutdown {
 
     /** The stop continues after a failure. Sequences then skip some values, as they do after a crash. */
     void onSettleFailed(String reason) {
-        context.log().info("sequences were not settled: reason={}", reason);
+        context.log().info("cannot save the exact state of sequences, so some will skip values: reason={}", reason);
         stopServerCleanly();
     }
 
@@ -159,7 +159,7 @@ final class Shutdown {
     }
 
     void onPrepareHandOverFailed(String reason) {
-        context.log().info("no preparation for a handoff: reason={}", reason);
+        context.log().info("cannot prepare the writer for a handoff: reason={}", reason);
         context.owner().tell(new GenerationEvent.HandOverPrepared(spec.generation(), Optional.empty()));
     }
 
@@ -182,7 +182,10 @@ final class Shutdown {
     }
 
     void onLastWalFailed(String reason) {
-        context.log().info("stops in order, its last WAL may be missing: reason={}", reason);
+        context.log()
+                .info(
+                        "cannot confirm that the quorum has the last WAL, shutting down cleanly instead: reason={}",
+                        reason);
         stopServerCleanly();
     }
 
@@ -197,7 +200,7 @@ final class Shutdown {
     /** Stops waiting for steps that ignore their interrupt. */
     void abandonSteps() {
         Set<Step> abandoned = context.steps().abandon();
-        context.log().warn("steps do not end after an interrupt, going on without them: steps={}", abandoned);
+        context.log().warn("steps did not end after an interrupt and are abandoned: steps={}", abandoned);
         if (abandoned.contains(Step.SETTLE)
                 || abandoned.contains(Step.MAINTAIN_AT_STOP)
                 || abandoned.contains(Step.LAST_WAL)) {
@@ -233,7 +236,7 @@ final class Shutdown {
     }
 
     void onSweepFailed(String reason) {
-        context.log().info("processes may be left, removing all at once: reason={}", reason);
+        context.log().info("cannot end all processes of a generation, removing it immediately: reason={}", reason);
         remove();
     }
 
@@ -249,7 +252,7 @@ final class Shutdown {
 
     void onRemoveFailed(String failure) {
         context.log().error("generation could not be removed: reason={}", failure);
-        finish(false, reason() + "; what is left could not be removed: " + failure);
+        finish(false, reason() + "; the cleanup failed: " + failure);
     }
 
     /** Whether Ended was sent and the removal is over, so that the actor can stop. */

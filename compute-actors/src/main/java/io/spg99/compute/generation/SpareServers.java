@@ -104,7 +104,7 @@ final class SpareServers implements AutoCloseable {
         try {
             makeNow(image);
         } catch (IOException e) {
-            LOG.warn("no server could be made ready, the next start will be slower: directory={}", directory, e);
+            LOG.warn("cannot prepare a spare server, so the next start will be slower: directory={}", directory, e);
         }
     }
 
@@ -163,7 +163,7 @@ final class SpareServers implements AutoCloseable {
         executor.shutdown();
         try {
             if (!executor.awaitTermination(STOP_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("a spare server is still being made: directory={}", directory);
+                LOG.warn("a spare server is still being prepared: directory={}", directory);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

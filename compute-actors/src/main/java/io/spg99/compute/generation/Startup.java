@@ -147,7 +147,7 @@ final class Startup {
 
     /** In PREPARING the launch is still to come. It will find no held server and choose a new port. */
     void tryAnotherPort() {
-        context.log().info("port was taken meanwhile, trying another: port={}", port);
+        context.log().info("the port is already in use, trying another: port={}", port);
         if (context.state().get() == GenerationState.STARTING) {
             attemptLaunch();
         }

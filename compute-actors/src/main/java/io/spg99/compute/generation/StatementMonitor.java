@@ -90,7 +90,7 @@ final class StatementMonitor {
 
     void onPollFailed(String reason) {
         if (!context.isEnding()) {
-            context.log().info("statements are not known now: reason={}", reason);
+            context.log().info("cannot read statement statistics: reason={}", reason);
         }
     }
 

@@ -306,7 +306,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 return; // interrupted by close
             }
             LOG.warn(
-                    "spare image could not be made, starts will be slower: image={}",
+                    "cannot prepare a spare copy of the base image, so starts will be slower: image={}",
                     cached.info().key(),
                     e);
         }
@@ -381,7 +381,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
             publish(key, prepared.get());
             return;
         }
-        LOG.info("making the base image: key={}", key);
+        LOG.info("creating the base image: key={}", key);
         Path pgdata = aside.resolve("initdb");
         Path archive = aside.resolve("image.tar.zst");
         ImageInfo info = new ImageBuilder(binaries, user).build(key, pgdata);
@@ -396,7 +396,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     private void publish(String key, Path archive) throws IOException {
         if (!stored.publish(key, archive)) {
-            LOG.info("the base image was made elsewhere meanwhile, using that: key={}", key);
+            LOG.info("another node has created the base image first, using that one: key={}", key);
         }
     }
 
@@ -417,7 +417,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         try {
             return Files.exists(prepared) && ImageArchive.verify(prepared);
         } catch (IOException e) {
-            LOG.warn("prepared base image is damaged, making it anew: file={} reason={}", prepared, e.toString());
+            LOG.warn(
+                    "the prepared base image is damaged, creating it again: file={} reason={}", prepared, e.toString());
             return false;
         }
     }

@@ -1,20 +1,17 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.PostgresBinaries;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The SQL extension spg99. Its files are put to those of PostgreSQL where the base image is made; a server needs them no more
- * once the extension is created.
+ * The SQL extension spg99. Its files are installed beside PostgreSQL's own while the base image is built. A server
+ * does not need them once the extension exists.
  */
 final class Extension {
 
@@ -24,22 +21,13 @@ final class Extension {
 
     private Extension() {}
 
-    /** What its files say. */
-    static List<String> contents() throws IOException {
-        List<String> contents = new ArrayList<>();
-        for (String name : FILES) {
-            contents.add(content(name));
-        }
-        return contents;
+    /** Returns the text of each of its files. */
+    static List<String> contents() {
+        return FILES.stream().map(Extension::content).toList();
     }
 
-    private static String content(String name) throws IOException {
-        try (InputStream in = Extension.class.getResourceAsStream("extension/" + name)) {
-            if (in == null) {
-                throw new FileNotFoundException("not on the class path: resource=" + name);
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    private static String content(String name) {
+        return ClassPathText.read(Extension.class, "extension/" + name);
     }
 
     /** Makes {@code CREATE EXTENSION spg99} possible. */

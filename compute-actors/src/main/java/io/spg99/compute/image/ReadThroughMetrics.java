@@ -17,13 +17,8 @@ final class ReadThroughMetrics {
     static Timer register(ReadThroughCaches caches, MeterRegistry meters) {
         counter(caches, meters, "hits", "blocks that were local when PostgreSQL read them", ReadThroughFigures::hits);
         counter(caches, meters, "misses", "blocks that PostgreSQL waited for", ReadThroughFigures::misses);
-        counter(
-                caches,
-                meters,
-                "read.ahead",
-                "blocks fetched before anybody waited for them",
-                ReadThroughFigures::aheadBlocks);
-        counter(caches, meters, "evictions", "blocks given back for want of space", ReadThroughFigures::evictedBlocks);
+        counter(caches, meters, "read.ahead", "blocks fetched ahead of a read", ReadThroughFigures::aheadBlocks);
+        counter(caches, meters, "evictions", "blocks evicted from the cache", ReadThroughFigures::evictedBlocks);
         counter(
                 caches,
                 meters,
@@ -34,19 +29,19 @@ final class ReadThroughMetrics {
                         "spg99.read.through.wait.seconds",
                         caches,
                         all -> all.figures().waited().toNanos() / 1e9)
-                .description("time that reads of PostgreSQL waited, together")
+                .description("total time that reads of PostgreSQL waited")
                 .register(meters);
         Gauge.builder(
                         "spg99.read.through.resident.bytes",
                         caches,
                         all -> (double) all.figures().residentBlocks() * RelationFile.BLOCK)
-                .description("of files that are read through, on the local disk now")
+                .description("bytes of cached files on the local disk")
                 .register(meters);
         Gauge.builder("spg99.read.through.limit.bytes", caches, ReadThroughCaches::limit)
-                .description("beyond it blocks are given back")
+                .description("cache size above which blocks are evicted")
                 .register(meters);
         return Timer.builder("spg99.read.through.fetch")
-                .description("one request for up to 64 blocks to where snapshots are")
+                .description("duration of one request for up to 64 blocks of a snapshot")
                 .publishPercentileHistogram()
                 .register(meters);
     }

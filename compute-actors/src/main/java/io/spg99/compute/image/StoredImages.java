@@ -82,8 +82,8 @@ final class StoredImages {
             replace(copyName(key), copy);
             return archive;
         }
-        throw new IOException("there is no sound base image in object storage: object=" + name(key) + " is " + condition
-                + ", object=" + copyName(key) + " is " + other);
+        throw new IOException("there is no intact base image in object storage: object=" + name(key) + " is "
+                + condition + ", object=" + copyName(key) + " is " + other);
     }
 
     private void replace(String name, Path archive) throws IOException {

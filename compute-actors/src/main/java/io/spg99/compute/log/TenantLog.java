@@ -202,6 +202,7 @@ public final class TenantLog {
     public static Optional<LogLine> missing(long lines, Instant now) {
         return lines == 0
                 ? Optional.empty()
-                : Optional.of(new LogLine(now, "LOG", "", 0, lines + " more lines came than are kept"));
+                : Optional.of(
+                        new LogLine(now, "LOG", "", 0, lines + " log lines were dropped because too many arrived"));
     }
 }

@@ -126,7 +126,7 @@ class ComputeFailureTest {
 
             GenerationEvent.Ended ended = generation.ended();
             assertFalse(ended.orderly());
-            assertTrue(ended.reason().contains("PostgreSQL ended by itself"), ended.reason());
+            assertTrue(ended.reason().contains("PostgreSQL exited unexpectedly"), ended.reason());
             await("clients lose their connections").until(() -> commit.isDone() && computing.isDone());
             assertTrue(commit.isCompletedExceptionally());
             assertTrue(computing.isCompletedExceptionally());
@@ -146,7 +146,7 @@ class ComputeFailureTest {
             GenerationEvent.Ended ended = generation.ended();
 
             assertFalse(ended.orderly());
-            assertTrue(ended.reason().contains("PostgreSQL ended by itself"), ended.reason());
+            assertTrue(ended.reason().contains("PostgreSQL exited unexpectedly"), ended.reason());
         }
         assertNothingLeftSoon(database, 2);
     }

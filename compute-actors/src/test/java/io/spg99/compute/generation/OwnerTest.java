@@ -144,6 +144,10 @@ class OwnerTest {
             }
             PSQLException unknown = assertThrows(PSQLException.class, () -> run(owner, "CREATE EXTENSION nosuch"));
             assertFalse(String.valueOf(unknown.getMessage()).contains("/"), unknown.getMessage());
+            // The bundled PL/Perl needs the library of Perl 5.26, which current systems lack.
+            String perl = failure(owner, "CREATE EXTENSION plperl");
+            assertTrue(perl.contains("library \"plperl.so\"") && perl.contains("operator must install"), perl);
+            assertFalse(perl.contains("/"), perl);
             run(owner, "DROP DATABASE IF EXISTS test_app");
             assertTrue(failure(owner, "CREATE TABLE t () TABLESPACE fast").contains("--no-tablespaces"));
             assertTrue(

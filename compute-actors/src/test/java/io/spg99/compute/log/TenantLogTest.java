@@ -100,7 +100,8 @@ class TenantLogTest {
                         "duration: 5 ms  statement: SELECT dblink_connect('postgres://me:…@host/db')",
                         "red \ufffd[31m and back\ufffd"),
                 messages(
-                        "[34] client backend 58P01 ERROR:  could not open \"/srv/spg99/binaries/share/x.control\": No such"
+                        "[34] client backend 58P01 ERROR:"
+                                + "  could not open \"/srv/spg99/binaries/share/x.control\": No such"
                                 + " file or directory",
                         "[34] client backend 00000 LOG:  duration: 5 ms  statement: ALTER ROLE r PASSWORD 'it''s' VALID"
                                 + " UNTIL 'x'",
@@ -158,10 +159,12 @@ class TenantLogTest {
         IntStream.range(0, TenantLog.WAITING + 7).forEach(i -> log.accept(line));
         List<LogLine> lines = taken();
         assertEquals(TenantLog.WAITING + 1, lines.size());
-        assertEquals("7 more lines came than are kept", lines.getLast().message());
+        assertEquals(
+                "7 log lines were dropped because too many arrived",
+                lines.getLast().message());
         log.accept(line);
         assertEquals(
-                List.of("1 more lines came than are kept"),
+                List.of("1 log lines were dropped because too many arrived"),
                 taken().stream().map(LogLine::message).toList());
         now = now.plus(Duration.ofSeconds(1));
         IntStream.range(0, TenantLog.PER_SECOND + 5).forEach(i -> log.accept(line));

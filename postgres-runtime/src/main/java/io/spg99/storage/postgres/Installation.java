@@ -125,7 +125,7 @@ record Installation(Path root, Layout layout, String version) {
                 PROGRAM_DEADLINE);
         if (!unreadable.isEmpty()) {
             throw new IOException("the servers run as user " + user.name() + ", which has no access to " + unreadable
-                    + ": give that user access, or install PostgreSQL in a directory that everybody can read");
+                    + ": give that user access, or install PostgreSQL in a directory that all users can read");
         }
     }
 
@@ -144,7 +144,7 @@ record Installation(Path root, Layout layout, String version) {
         }
         Matcher version = VERSION.matcher(output);
         if (!version.find()) {
-            throw new IOException("the PostgreSQL in " + home + " does not tell its version: " + output.strip());
+            throw new IOException("the PostgreSQL in " + home + " does not report its version: " + output.strip());
         }
         if (!version.group(1).matches(MAJOR + "\\.\\d+")) {
             throw new IOException("the PostgreSQL in " + home + " is " + version.group(1) + ", and must be " + MAJOR);

@@ -87,7 +87,7 @@ final class Launchers {
             try {
                 WAITING.put(kind, launcher(kind).start());
             } catch (IOException e) {
-                LOG.warn("no process could be made ready, the next start will be slower", e);
+                LOG.warn("cannot prepare a launcher process, so the next start will be slower", e);
             }
         }
     }

@@ -67,7 +67,7 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         }
         List<String> command = new ArrayList<>();
         command.add(Programs.find("setpriv")
-                .orElseThrow(() -> new IOException("setpriv is gone"))
+                .orElseThrow(() -> new IOException("setpriv is no longer installed"))
                 .toString());
         command.addAll(credentials());
         command.add("--");

@@ -350,7 +350,7 @@ public final class PostgresProcess {
         }
         List<ProcessHandle> killed = new ArrayList<>();
         for (ProcessHandle handle : running(dataDirectory)) {
-            LOG.info("killing a PostgreSQL process that was left over: pid={} data={}", handle.pid(), dataDirectory);
+            LOG.info("killing a PostgreSQL process from an earlier run: pid={} data={}", handle.pid(), dataDirectory);
             handle.destroyForcibly();
             killed.add(handle);
         }
@@ -359,9 +359,9 @@ public final class PostgresProcess {
                 handle.onExit().get(5, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("interrupted while left over processes ended", e);
+                throw new IOException("interrupted while waiting for processes from an earlier run to exit", e);
             } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
-                throw new IOException("a left over PostgreSQL process does not end: pid=" + handle.pid(), e);
+                throw new IOException("a PostgreSQL process from an earlier run does not exit: pid=" + handle.pid(), e);
             }
         }
         removeSharedMemory(dataDirectory);
@@ -478,7 +478,7 @@ public final class PostgresProcess {
         // A tenant's error or statement may have the same words, but not at the beginning of a line.
         if (line.startsWith("ERROR: ld.so:") && line.contains(NOT_LOADED)) {
             // Without it the server would take what its files lack for zeros, or for what the base image has.
-            LOG.error("PostgreSQL is killed, for a library that it needs was not loaded: pid={} {}", pid(), line);
+            LOG.error("killing PostgreSQL because a required library was not loaded: pid={} {}", pid(), line);
             kill();
         }
         if (!ready.isDone() && line.endsWith(READY)) {

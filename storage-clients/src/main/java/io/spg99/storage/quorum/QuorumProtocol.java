@@ -1023,8 +1023,8 @@ public final class QuorumProtocol {
                     generation,
                     Optional.of(full)
                             .filter(any -> toldWaiting)
-                            .map(any -> "commits wait: the Safekeepers " + any
-                                    + " hold as much WAL as they may, until the next snapshot is published")));
+                            .map(any -> "commits wait until the next snapshot is published: the Safekeepers " + any
+                                    + " have reached their WAL limit")));
         }
     }
 

@@ -69,7 +69,7 @@ public final class IdentitySocketFactory extends WrappedFactory {
         plain.getOutputStream()
                 .write(ByteBuffer.allocate(8).putInt(8).putInt(SSL_REQUEST).array());
         if (plain.getInputStream().read() != 'S') {
-            throw new IOException("the server does not speak TLS");
+            throw new IOException("the server does not support TLS");
         }
         try {
             SSLSocket secured = (SSLSocket) context(identity.certificate(), identity.keyDer(), identity.ca())

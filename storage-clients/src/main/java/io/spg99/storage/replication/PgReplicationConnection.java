@@ -102,7 +102,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
         try (Statement statement = connection.createStatement()) {
             statement.execute("CREATE_REPLICATION_SLOT " + name + " TEMPORARY PHYSICAL");
         } catch (SQLException e) {
-            throw new ReplicationException("the former connection of " + name + " is there still", e);
+            throw new ReplicationException("the previous connection of " + name + " is still open", e);
         }
     }
 
@@ -123,7 +123,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
             statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL");
             statement.execute("CREATE_REPLICATION_SLOT " + proof + " PHYSICAL");
         } catch (SQLException e) {
-            throw new ReplicationException("a connection of " + name + ", which was replaced, is there still", e);
+            throw new ReplicationException("a connection of " + name + ", which was replaced, is still open", e);
         }
     }
 

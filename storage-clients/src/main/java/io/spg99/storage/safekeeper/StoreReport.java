@@ -26,8 +26,9 @@ public record StoreReport(String store, SafekeeperId name, String waits, int kno
         }
         if (!whole || lacking > 0) {
             return lacking < 0
-                    ? name.seat() + " is being filled"
-                    : "%s is being filled: %d of %d databases left".formatted(name.seat(), lacking, known);
+                    ? name.seat() + " is copying databases from the other Safekeepers"
+                    : "%s is copying databases from the other Safekeepers: %d of %d databases left"
+                            .formatted(name.seat(), lacking, known);
         }
         return "";
     }

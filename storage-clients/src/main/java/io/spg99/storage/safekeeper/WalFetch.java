@@ -83,7 +83,7 @@ public final class WalFetch {
                     throw e;
                 }
                 LOG.info(
-                        "timeline={} safekeeper={} cannot give WAL at {}: {}",
+                        "timeline={} safekeeper={} cannot serve WAL at {}: {}",
                         timeline,
                         source.safekeeper(),
                         progress.next,
@@ -205,7 +205,7 @@ public final class WalFetch {
 
         void check(Lsn next) throws ReplicationException {
             if (threads.nanoTime() - since > SILENCE.toNanos()) {
-                throw new ReplicationException("the source has no more WAL than to " + next);
+                throw new ReplicationException("the source's WAL ends at " + next);
             }
         }
     }

@@ -281,7 +281,9 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private String fail(Throwable trouble) {
         String reason = String.valueOf(trouble.getMessage());
         if (!reason.equals(failure)) {
-            world.log().get().error("timeline={} safekeeper={} failed, is opened anew later: {}", timeline, id, reason);
+            world.log()
+                    .get()
+                    .error("timeline={} safekeeper={} failed and will be reopened later: {}", timeline, id, reason);
         }
         stopReceiver();
         stopFetch(new SafekeeperReply.Failed(id, timeline, reason));
@@ -342,7 +344,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 TimelineBase base = create.base();
                 opened(TimelineLog.create(world.disks().create(base.segmentSize()), base));
             } else if (open.base().systemIdentifier() != create.base().systemIdentifier()) {
-                asker.tell(new SafekeeperReply.Failed(id, timeline, "another timeline of that id exists"));
+                asker.tell(new SafekeeperReply.Failed(id, timeline, "a different timeline with that id exists"));
                 return;
             }
             asker.tell(new SafekeeperReply.Created(id, timeline));
@@ -363,7 +365,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 TimelineBase base = restore.base();
                 opened(TimelineLog.restore(
                         world.disks().create(base.segmentSize()), base, restore.generation(), restore.ownerToken()));
-                world.log().get().warn("timeline={} safekeeper={} begun again after a loss", timeline, id);
+                world.log().get().warn("timeline={} safekeeper={} was recreated after its data was lost", timeline, id);
             } else {
                 if (restore.had()) {
                     open.disown();
@@ -474,7 +476,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             }
             return;
         }
-        stopFetch(new SafekeeperReply.Failed(id, timeline, "another establish came"));
+        stopFetch(new SafekeeperReply.Failed(id, timeline, "superseded by another request to establish a generation"));
         try {
             Lsn from = open.establish(
                     establish.generation(),
@@ -770,13 +772,19 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     public void stop() {
         boolean attached = receiver != null;
         stopReceiver();
-        stopFetch(new SafekeeperReply.Failed(id, timeline, "the Safekeeper stops"));
+        stopFetch(new SafekeeperReply.Failed(id, timeline, "the Safekeeper is stopping"));
         TimelineLog open = log;
         if (open != null && attached) {
             try {
                 open.rest();
             } catch (IOException e) {
-                world.log().get().warn("timeline={} safekeeper={} cannot rest: {}", timeline, id, e.getMessage());
+                world.log()
+                        .get()
+                        .warn(
+                                "timeline={} safekeeper={} cannot save its state at shutdown: {}",
+                                timeline,
+                                id,
+                                e.getMessage());
             }
         }
         closeLog();

@@ -186,7 +186,7 @@ public final class FileWalDisk implements WalDisk {
             copy(file, smaller, from, to);
         } catch (IOException e) {
             // The disk is full, perhaps. Nothing is lost but room.
-            LOG.info("a segment keeps its size: file={} reason={}", file, e.toString());
+            LOG.info("cannot shrink a WAL segment: file={} reason={}", file, e.toString());
             Files.deleteIfExists(smaller);
             return;
         }

@@ -7,6 +7,6 @@ import java.io.IOException;
 public final class MalformedWalException extends IOException {
 
     MalformedWalException(Lsn at, String reason) {
-        super("not WAL at " + at + ": " + reason);
+        super("invalid WAL at " + at + ": " + reason);
     }
 }

@@ -243,7 +243,7 @@ public final class TimelineLog implements Closeable {
             chunk.clear();
             int length = readAlong(disk, control, next, end, chunk);
             if (length == 0) {
-                throw new LogFailedException("WAL gone while it was being recovered: at=" + next, null);
+                throw new LogFailedException("WAL disappeared during recovery: at=" + next, null);
             }
             chunk.flip();
             writeAlong(disk, control, next, chunk);
@@ -636,7 +636,7 @@ public final class TimelineLog implements Closeable {
                 disk.keepOnly(new Segment(generation, last), 0, end.offset(segmentSize));
             }
         } catch (IOException e) {
-            throw fail("cannot give back room", e);
+            throw fail("cannot free unused WAL space", e);
         }
     }
 

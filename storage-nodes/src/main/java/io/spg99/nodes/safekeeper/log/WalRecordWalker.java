@@ -199,7 +199,7 @@ public final class WalRecordWalker {
         int info = Short.toUnsignedInt(pageHeader.getShort(2));
         expect(page, "page magic", MAGIC, Short.toUnsignedInt(pageHeader.getShort(0)));
         expect(page, "unknown page flags", 0, info & ~ALL_FLAGS);
-        expect(page, "flag of a record given up", 0, info & OVERWRITE_CONTRECORD);
+        expect(page, "flag of an aborted record", 0, info & OVERWRITE_CONTRECORD);
         expect(page, "flag of a long header", length == LONG_HEADER ? LONG_PAGE : 0, info & LONG_PAGE);
         expect(page, "generation of the page", history.generationAt(page), pageHeader.getInt(4));
         expect(page, "page address", page.value(), pageHeader.getLong(8));

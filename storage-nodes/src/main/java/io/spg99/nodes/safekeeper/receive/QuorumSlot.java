@@ -156,7 +156,7 @@ final class QuorumSlot {
         ensure(reader);
         Lsn position = reader.slotPosition(WriterNames.QUORUM_SLOT);
         if (position == null) {
-            throw new ReplicationException("it keeps nothing");
+            throw new ReplicationException("the quorum slot has no restart position");
         }
         return position;
     }

@@ -195,7 +195,7 @@ public final class WalReceiver {
             }
         } catch (MalformedWalException e) {
             LOG.warn(
-                    "timeline={} safekeeper={} generation={} sent what is not its WAL: {}",
+                    "timeline={} safekeeper={} generation={} sent invalid WAL: {}",
                     timeline,
                     self.id(),
                     generation,
@@ -253,13 +253,13 @@ public final class WalReceiver {
     private void check(ReplicationConnection.Identity writerIdentity) throws ReplicationException {
         long expected = log.base().systemIdentifier();
         if (writerIdentity.systemIdentifier() != expected || writerIdentity.generation() != generation) {
-            throw new ReplicationException(
-                    "not the writer of this generation: system identifier expected=%s actual=%s, generation expected=%d actual=%d"
-                            .formatted(
-                                    Long.toUnsignedString(expected),
-                                    Long.toUnsignedString(writerIdentity.systemIdentifier()),
-                                    generation,
-                                    writerIdentity.generation()));
+            throw new ReplicationException(("not the writer of this generation:"
+                            + " system identifier expected=%s actual=%s, generation expected=%d actual=%d")
+                    .formatted(
+                            Long.toUnsignedString(expected),
+                            Long.toUnsignedString(writerIdentity.systemIdentifier()),
+                            generation,
+                            writerIdentity.generation()));
         }
     }
 
@@ -314,7 +314,8 @@ public final class WalReceiver {
         }
         TimelineLog.View held = log.view();
         LOG.warn(
-                "timeline={} safekeeper={} takes no more WAL: {}..{} is in no snapshot, limit={}",
+                "timeline={} safekeeper={} takes no more WAL until the next"
+                        + " snapshot: {}..{} is in no snapshot, limit={}",
                 timeline,
                 self.id(),
                 held.horizon(),
@@ -352,7 +353,7 @@ public final class WalReceiver {
                     Lsn flushed = log.flush();
                     listener.progress(this);
                     LOG.info(
-                            "timeline={} safekeeper={} filled from {} up to {}",
+                            "timeline={} safekeeper={} copied missing WAL from {} up to {}",
                             timeline,
                             self.id(),
                             donor.safekeeper(),
@@ -363,7 +364,7 @@ public final class WalReceiver {
             } catch (SupersededException | LogFailedException e) {
                 throw e;
             } catch (IOException e) {
-                trouble("cannot fill from " + donor.safekeeper() + ": " + e.getMessage());
+                trouble("cannot copy missing WAL from " + donor.safekeeper() + ": " + e.getMessage());
             }
         }
         listener.stranded(this, log.view().flushed());

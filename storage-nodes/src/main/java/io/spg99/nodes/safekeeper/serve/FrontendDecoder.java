@@ -102,7 +102,7 @@ final class FrontendDecoder extends ByteToMessageDecoder {
     private static String string(ByteBuf body) {
         int length = body.bytesBefore((byte) 0);
         if (length < 0) {
-            throw new CorruptedFrameException("string without end");
+            throw new CorruptedFrameException("unterminated string");
         }
         String text = body.readString(length, StandardCharsets.UTF_8);
         body.skipBytes(1);

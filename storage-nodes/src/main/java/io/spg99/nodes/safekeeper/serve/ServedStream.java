@@ -86,7 +86,7 @@ public final class ServedStream {
     public Lsn end() throws IOException {
         Lsn common = common(served.view());
         if (position.isAfter(common)) {
-            throw new IOException("the WAL asked for is no longer part of the timeline");
+            throw new IOException("the requested WAL is no longer part of the timeline");
         }
         return Lsn.min(served.limit(peer), common);
     }

@@ -123,7 +123,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             case FrontendMessage.CopyDone done -> onCopyDone(context);
             case FrontendMessage.Terminate terminate -> context.close();
             case FrontendMessage.Unsupported unsupported ->
-                fatal(context, "08P01", "only simple queries are understood: message=" + unsupported.type());
+                fatal(context, "08P01", "only simple queries are supported: message=" + unsupported.type());
         }
     }
 
@@ -224,7 +224,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             ServerMessages.commandComplete(out, "SET");
             reply(context, out);
         } else {
-            error(context, "0A000", "not a command of this WAL server");
+            error(context, "0A000", "unrecognized replication command");
         }
     }
 

@@ -155,7 +155,7 @@ final class MemberIdClaim {
             return new Standing.Seated(name());
         }
         if (reports.isEmpty()) {
-            return new Standing.Waiting("no other Safekeeper is there");
+            return new Standing.Waiting("no other Safekeeper is reachable");
         }
         if (own.isEmpty()) {
             return claim(1);
@@ -165,7 +165,7 @@ final class MemberIdClaim {
 
     private Standing claim(int turn) throws IOException {
         write(0, content.seats().with(new Holder(seat, turn, content.store(), false)));
-        return new Standing.Waiting("takes its seat in turn " + turn);
+        return new Standing.Waiting("claiming its ID, in round " + turn);
     }
 
     /**
@@ -185,7 +185,7 @@ final class MemberIdClaim {
             }
         }
         if (agree < (mine.turn() == 1 ? 1 : SafekeeperId.ALL.size() - 1)) {
-            return new Standing.Waiting("waits until both other Safekeepers have written down that it has its seat");
+            return new Standing.Waiting("both other Safekeepers must first record it as the holder of this ID");
         }
         write(mine.turn(), content.seats());
         return new Standing.Seated(mine.name());
@@ -197,30 +197,31 @@ final class MemberIdClaim {
             return claim(mine.turn() + 1);
         }
         write(0, content.seats().with(theirs));
-        return new Standing.Waiting("another store has taken its seat");
+        return new Standing.Waiting("another Safekeeper has claimed this ID");
     }
 
     private Standing replace(Holder former, long now) throws IOException {
         if (now - began < SILENCE.toNanos()) {
-            return new Standing.Waiting("looks whether the store that has its seat is there");
+            return new Standing.Waiting("checking whether the previous Safekeeper with this ID is still running");
         }
         if (isThere(former, now)) {
             return new Standing.Waiting(
-                    "the store that has its seat is there: end that one first, if this is to replace it");
+                    "another Safekeeper with this ID is still running; stop it before starting its replacement");
         }
         List<Holder> others = others();
         for (SafekeeperId id : SafekeeperId.ALL) {
             if (!id.equals(seat)
                     && others.stream().noneMatch(other -> other.seat().equals(id) && isThere(other, now))) {
-                return new Standing.Waiting("waits for " + id + ": both others have to know of a new store");
+                return new Standing.Waiting(
+                        id + " is unreachable, and both other Safekeepers must confirm a replacement");
             }
         }
         Optional<Holder> lacking =
                 others.stream().filter(other -> !other.whole() || lacks(other)).findFirst();
         if (lacking.isPresent() && !atOnce) {
-            return new Standing.Waiting(
-                    "waits until " + lacking.get().seat()
-                            + " has been given what the others have: until then the former store may be needed, start it again if that takes long");
+            return new Standing.Waiting(lacking.get().seat()
+                    + " must first copy all databases from the others; the previous Safekeeper with this ID"
+                    + " may be needed for that, so restart it if this takes long");
         }
         return claim(former.turn() + 1);
     }

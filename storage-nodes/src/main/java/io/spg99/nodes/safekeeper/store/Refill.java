@@ -178,7 +178,9 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     private void onScanned(Scanned scanned) {
         Set<TimelineId> found = scanned.timelines();
         if (found == null) {
-            getContext().getLog().info("the other Safekeepers do not say what they have: {}", scanned.failure());
+            getContext()
+                    .getLog()
+                    .info("cannot list the timelines of the other Safekeepers, will retry: {}", scanned.failure());
             timers.startSingleTimer(Tick.SCAN, SCAN_SOON);
             return;
         }
@@ -263,7 +265,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
             leftOut.remove(timeline);
             report();
         } else {
-            getContext().getLog().info("timeline={} is not filled yet: {}", timeline, filled.reply());
+            getContext().getLog().info("timeline={} could not be copied yet: {}", timeline, filled.reply());
             int scans = failures.merge(timeline, 1, (before, one) -> Math.min(2 * before, MOST_SCANS_LEFT_OUT));
             leftOut.put(timeline, scans);
         }

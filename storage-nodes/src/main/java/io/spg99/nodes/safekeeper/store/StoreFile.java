@@ -55,7 +55,7 @@ final class StoreFile {
         }
         try {
             if (JSON.readTree(lines[0]).path("format").asInt() != FORMAT) {
-                throw new IOException("written by a newer program: file=" + file);
+                throw new IOException("written by a newer version of SPG99: file=" + file);
             }
             return JSON.readValue(lines[0], Content.class);
         } catch (JsonProcessingException e) {

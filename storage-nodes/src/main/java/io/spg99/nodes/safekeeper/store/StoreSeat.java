@@ -119,7 +119,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** For the thread of {@link Refill}. */
     private volatile Map<SafekeeperId, ActorRef<StoreMessage>> others = Map.of();
 
-    private Standing standing = new Standing.Waiting("is starting");
+    private Standing standing = new Standing.Waiting("it is starting");
     private boolean listed;
     private boolean open;
 
@@ -253,7 +253,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         } catch (IOException e) {
             getContext()
                     .getLog()
-                    .error("safekeeper={} cannot write down who has the seats: {}", claim.seat(), e.getMessage());
+                    .error("safekeeper={} cannot save the Safekeeper membership: {}", claim.seat(), e.getMessage());
         }
     }
 
@@ -266,7 +266,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 greet();
             }
         } catch (IOException e) {
-            next = new Standing.Waiting("cannot write down who it is: " + e.getMessage());
+            next = new Standing.Waiting("cannot save its identity: " + e.getMessage());
         }
         Map<SafekeeperId, ActorRef<StoreMessage>> there = new HashMap<>();
         claim.seats().holders().stream()
@@ -282,7 +282,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         standing = next;
         switch (next) {
             case Standing.Seated seated -> {
-                getContext().getLog().info("safekeeper={} has its seat as {}", claim.seat(), seated.name());
+                getContext().getLog().info("safekeeper={} is a member as {}", claim.seat(), seated.name());
                 if (!listed) {
                     listed = true;
                     catchingUp = Optional.of(new CatchingUp(System.nanoTime()));
@@ -296,8 +296,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 getContext()
                         .getLog()
                         .warn(
-                                "safekeeper={} was replaced by {}: this store has no vote any more and serves nobody. Its directory can"
-                                        + " be deleted, or used again when it is empty",
+                                "safekeeper={} was replaced by {}: it no longer votes or serves WAL."
+                                        + " Delete its directory, or empty it to use it again",
                                 claim.seat(),
                                 replaced.by());
                 getContext()
@@ -346,7 +346,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             getContext()
                     .getLog()
                     .warn(
-                            "safekeeper={} has not caught up with the others, and is called ready all the same: writers={} limit={}",
+                            "safekeeper={} did not catch up with the others in time,"
+                                    + " and reports ready anyway: writers={} limit={}",
                             claim.seat(),
                             writers,
                             CatchingUp.LIMIT);
@@ -413,13 +414,15 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         if (made.lacking() == 0 && !claim.isWhole()) {
             try {
                 claim.setWhole();
-                getContext().getLog().info("safekeeper={} has everything: timelines={}", claim.seat(), made.known());
+                getContext()
+                        .getLog()
+                        .info("safekeeper={} has copied all timelines: timelines={}", claim.seat(), made.known());
                 greet();
             } catch (IOException e) {
                 getContext()
                         .getLog()
                         .warn(
-                                "safekeeper={} cannot write down that it has everything: {}",
+                                "safekeeper={} cannot record that it has copied all timelines: {}",
                                 claim.seat(),
                                 e.getMessage());
             }

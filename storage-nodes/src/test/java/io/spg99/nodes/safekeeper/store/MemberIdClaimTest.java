@@ -124,7 +124,7 @@ class MemberIdClaimTest {
         Store beside = new Store(SK1, "beside", false);
         talkOn(first, second, third, beside);
 
-        assertTrue(beside.waits().contains("end that one first"), beside.waits());
+        assertTrue(beside.waits().contains("stop it before starting its replacement"), beside.waits());
         assertEquals(new Standing.Seated(SK1), first.look());
     }
 
@@ -152,7 +152,7 @@ class MemberIdClaimTest {
         Store next = new Store(SK1, "next", false);
         talkOn(second, next);
 
-        assertTrue(next.waits().startsWith("waits for sk3"), next.waits());
+        assertTrue(next.waits().startsWith("sk3 is unreachable"), next.waits());
     }
 
     @Test
@@ -173,7 +173,7 @@ class MemberIdClaimTest {
         Store another = new Store(SK2, "another", false);
         talkOn(next, third, another);
 
-        assertTrue(another.waits().startsWith("waits until sk1"), another.waits());
+        assertTrue(another.waits().startsWith("sk1 must first copy"), another.waits());
 
         next.claim.setWhole();
         talkOn(next, third, another);

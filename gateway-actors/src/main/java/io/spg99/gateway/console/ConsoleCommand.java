@@ -85,6 +85,6 @@ public sealed interface ConsoleCommand {
     }
 
     private static Wrong wrong() {
-        return new Wrong(new SqlError("42601", "this is no command of the admin console", "SHOW HELP lists them."));
+        return new Wrong(new SqlError("42601", "unrecognized admin console command", "SHOW HELP lists the commands."));
     }
 }

@@ -208,7 +208,7 @@ public final class GatewayRegistry {
 
     private Behavior<Command> onTerminated(Terminated terminated) {
         if (terminated instanceof ChildFailed failed) {
-            LOG.error("the actor of a database failed; its sessions are closed", failed.getCause());
+            LOG.error("the Gateway's actor of a database failed: closing its sessions", failed.getCause());
         }
         databases
                 .values()

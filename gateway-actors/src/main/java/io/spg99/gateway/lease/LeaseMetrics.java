@@ -13,7 +13,7 @@ public final class LeaseMetrics {
     public LeaseMetrics(MeterRegistry registry) {
         registry.gauge("spg99.lease.active", active);
         acquired = Counter.builder("spg99.lease.acquire")
-                .description("leases asked for, repetitions of the same wish not counted")
+                .description("lease requests, not counting repeats")
                 .register(registry);
     }
 

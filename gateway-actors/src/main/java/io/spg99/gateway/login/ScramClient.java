@@ -49,8 +49,8 @@ public final class ScramClient {
         if (iterations > MAX_ITERATIONS) {
             throw new ScramException(
                     "28000",
-                    "the password of this role was made with scram_iterations = " + iterations + ": at most "
-                            + MAX_ITERATIONS + " are possible here");
+                    "the password of this role was hashed with scram_iterations = " + iterations + ", but at most "
+                            + MAX_ITERATIONS + " are supported here");
         }
         byte[] salted = Sha256.saltedPassword(password, Base64.getDecoder().decode(matcher.group("salt")), iterations);
         String withoutProof =

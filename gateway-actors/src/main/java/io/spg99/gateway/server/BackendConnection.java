@@ -73,7 +73,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private static final int MAX_HELD_BYTES = 65_536;
 
     /** It is about to end, or its settings have changed: either way a new connection is better. */
-    private static final String UNASKED = "the backend spoke without being asked";
+    private static final String UNASKED = "the backend sent an unexpected message";
 
     private final GatewayContext gateway;
     private final Lease lease;
@@ -351,7 +351,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         forClient = collected;
         BackendLogin.Step step = login.feed(in, collected);
         if (!admitted && collected.readableBytes() > MAX_HELD_BYTES) {
-            fail("more than " + MAX_HELD_BYTES + " bytes of login");
+            fail("the backend's login response exceeds " + MAX_HELD_BYTES + " bytes");
             return;
         }
         switch (step) {

@@ -36,7 +36,7 @@ final class ClientConnection {
     private static final SqlError TOO_LATE = new SqlError(
             "57014",
             "canceling authentication due to timeout",
-            "The login was not complete in time. Look whether the client, or the way to here, is overloaded, and retry.");
+            "The login did not finish in time. Check whether the client or the network is overloaded, and retry.");
 
     final GatewayContext gateway;
     final Channel channel;
@@ -151,7 +151,9 @@ final class ClientConnection {
                     error.sqlState(),
                     error.message(),
                     channel.remoteAddress(),
-                    before.getAsInt() == 0 ? "" : ", and " + before.getAsInt() + " times more since it was last told");
+                    before.getAsInt() == 0
+                            ? ""
+                            : ", repeated " + before.getAsInt() + " times since it was last logged");
         }
     }
 

@@ -239,7 +239,7 @@ final class ClientRelay implements ServerConnection.Receiver {
             }
             case COMMIT_UNKNOWN -> listener.fail(COMMIT_UNKNOWN);
             case MALFORMED -> {
-                LOG.error("session {}: the backend does not speak the protocol", connection.id);
+                LOG.error("session {}: the backend violated the protocol", connection.id);
                 listener.end();
                 connection.closeAfterFlush();
             }

@@ -263,7 +263,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         listen.endRestore();
         if (!output.loginCompleted() && !refusals.isEmpty()) {
-            LOG.info("session {}: what its startup packet sets is refused", connection.id);
+            LOG.info("session {}: the server rejected a setting of the startup packet", connection.id);
             discard(server);
             fail(refusals.getFirst().error());
             return;
@@ -500,7 +500,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private void onAbandonedTooLong(ServerConnection server) {
         if (state.is(Phase.ABANDONED)) {
-            LOG.info("session {}: cancels a query whose client is gone", connection.id);
+            LOG.info("session {}: cancelling a query because its client has disconnected", connection.id);
             server.cancel().thenAccept(done -> pool.loop().execute(this::end));
         }
     }

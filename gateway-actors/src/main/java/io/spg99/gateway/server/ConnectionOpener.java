@@ -131,7 +131,7 @@ final class ConnectionOpener {
     /** Connects to a writer that is coming up: for the current connections if there is a lease, else for the queue. */
     void openAhead(LeaseEvent.Coming coming, @Nullable Lease current) {
         Lease expected = new Lease(coming.generation(), coming.writer(), MAX_AHEAD, Duration.ZERO);
-        dropAhead("another writer is coming up", server -> !server.isAt(expected));
+        dropAhead("another writer is starting", server -> !server.isAt(expected));
         int opened = countShared(expected);
         if (current != null) {
             int used = countShared(current);
@@ -177,10 +177,7 @@ final class ConnectionOpener {
 
     /** Waits a second before the next attempt. Often connections of this or another Gateway are about to close. */
     void serverFull(SqlError error) {
-        LOG.warn(
-                "database {}: the server has no room for another connection, {}",
-                context.databaseId(),
-                error.message());
+        LOG.warn("database {}: the server has reached its connection limit, {}", context.databaseId(), error.message());
         backOff(error);
     }
 
@@ -212,6 +209,6 @@ final class ConnectionOpener {
                         ? "no server connection became free in time"
                         : "no server connection became free in time: %d of %d are idle in transaction"
                                 .formatted(idleInTransaction, connections.size()),
-                "Retry in some seconds, hold transactions shorter, or choose a larger profile.");
+                "Retry in a few seconds, keep transactions shorter, or choose a larger profile.");
     }
 }

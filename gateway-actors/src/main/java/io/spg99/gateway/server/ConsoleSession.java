@@ -116,7 +116,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
                         return;
                     }
                     if (failure != null) {
-                        LOG.warn("session {}: the directory cannot be asked", connection.id, failure);
+                        LOG.warn("session {}: cannot look up the login in the catalog", connection.id, failure);
                         connection.fatal(LoginHandler.DIRECTORY_UNAVAILABLE);
                     } else if (known) {
                         onKnown(ctx);
@@ -325,7 +325,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
     private static String text(ByteBuf body) {
         int length = body.bytesBefore((byte) 0);
         if (length < 0) {
-            throw new IndexOutOfBoundsException("a string without its end");
+            throw new IndexOutOfBoundsException("invalid string in message");
         }
         String text = body.readCharSequence(length, StandardCharsets.UTF_8).toString();
         body.skipBytes(1);
@@ -356,8 +356,8 @@ final class ConsoleSession extends ByteToMessageDecoder {
                 .orTimeout(gateway.settings().pool().freezeTimeout().plus(GRACE).toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
                     LOG.warn("session {}: a command of the admin console failed", connection.id, failure);
-                    return out -> error(
-                            out, new SqlError("58000", "the command could not be carried out", "The log says why."));
+                    return out ->
+                            error(out, new SqlError("58000", "the command failed", "The Gateway's log has the cause."));
                 })
                 .thenAccept(answer -> ctx.executor().execute(() -> {
                     if (!connection.closing()) {
@@ -443,9 +443,13 @@ final class ConsoleSession extends ByteToMessageDecoder {
             String name = act.target().get();
             SqlError error = meant.isEmpty()
                     ? new SqlError(
-                            "3D000", "no client uses a database \"" + name + "\" here", "SHOW DATABASES lists them.")
+                            "3D000",
+                            "no client of this Gateway uses a database \"" + name + "\"",
+                            "SHOW DATABASES lists them.")
                     : new SqlError(
-                            "42725", "\"" + name + "\" is the name of several databases", "Say user.name, or the id.");
+                            "42725",
+                            "database name \"" + name + "\" is ambiguous",
+                            "Use user.name, or the database's id.");
             return done(out -> error(out, error));
         }
         LOG.info("session {}: {} {}", connection.id, act.action(), act.target().orElse("all"));
@@ -469,7 +473,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
                                 new SqlError(
                                         "57014",
                                         "not paused: transactions or pinned sessions did not end in time",
-                                        "SHOW CLIENTS and SHOW PINNED tell whose.")));
+                                        "SHOW CLIENTS and SHOW PINNED list those sessions.")));
     }
 
     @Override

@@ -41,10 +41,10 @@ final class CurrentTls {
             if (!now.equals(seen)) {
                 seen = now;
                 contexts = TlsContexts.load(files);
-                LOG.info("the Gateway's certificates have changed: certificate={}", files.serverCertificate());
+                LOG.info("the Gateway has reloaded its certificates: certificate={}", files.serverCertificate());
             }
         } catch (IOException e) {
-            LOG.warn("the Gateway goes on with the certificates it has: {}", e.getMessage());
+            LOG.warn("cannot reload the Gateway's certificates, keeping the current ones: {}", e.getMessage());
         }
     }
 

@@ -262,7 +262,7 @@ public final class GatewayServer {
         context.cluster().set(link(context, system, tenants, databases, leases, leaseMetrics));
         context.pools().all().forEach(ServerPool::clusterJoined);
         LOG.info(
-                "Gateway {} is in the cluster again: clients={}",
+                "Gateway {} has rejoined the cluster: clients={}",
                 leases.gateway(),
                 context.connections().size());
     }

@@ -45,15 +45,15 @@ final class LoginHandler extends ByteToMessageDecoder {
     private static final Set<String> NO_REPLICATION = Set.of("false", "off", "no", "0", "f", "n");
 
     static final SqlError DIRECTORY_UNAVAILABLE =
-            new SqlError("57P03", "logins cannot be checked at the moment", "Retry in some seconds.");
+            new SqlError("57P03", "logins cannot be checked at the moment", "Retry in a few seconds.");
     static final SqlError TOO_MANY =
             new SqlError("53300", "sorry, too many clients already", "Retry when other connections have ended.");
 
     private static final SqlError NO_REPLICATION_HERE = new SqlError(
             "0A000",
             "replication connections are not supported",
-            "The platform keeps the WAL and the copies of a database itself. To copy data elsewhere use pg_dump or COPY; to"
-                    + " follow changes, a trigger that writes them to a table, and LISTEN.");
+            "The platform manages the WAL and the copies of a database itself. To copy data elsewhere, use"
+                    + " pg_dump or COPY. To follow changes, use a trigger that writes them to a table, and LISTEN.");
 
     private enum State {
         ASKING_DIRECTORY,
@@ -118,7 +118,7 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     private void onDirectoryFailure(Throwable failure) {
         if (!connection.closing()) {
-            LOG.warn("session {}: the directory cannot be asked", connection.id, failure);
+            LOG.warn("session {}: cannot look up the login in the catalog", connection.id, failure);
             connection.fatal(DIRECTORY_UNAVAILABLE);
         }
     }

@@ -30,7 +30,7 @@ final class StartupHandler extends ByteToMessageDecoder {
     private static final SqlError NO_TLS =
             new SqlError("28000", "this server accepts encrypted connections only", "Connect with sslmode=require.");
     private static final SqlError TOO_MANY =
-            new SqlError("53300", "sorry, too many clients already", "Retry in some seconds.");
+            new SqlError("53300", "sorry, too many clients already", "Retry in a few seconds.");
 
     private final ClientConnection connection;
     private final boolean admitted;
@@ -113,7 +113,7 @@ final class StartupHandler extends ByteToMessageDecoder {
         connection.gateway.cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
             if (failure != null || !found) {
                 LOG.info(
-                        "session {}: cancel request fits no session, remote={}{}",
+                        "session {}: cancel request matches no session, remote={}{}",
                         connection.id,
                         ctx.channel().remoteAddress(),
                         failure == null ? "" : ", " + failure);

@@ -26,11 +26,11 @@ final class WaitQueue {
     }
 
     private static final SqlError WAKE_TIMEOUT = new SqlError(
-            "57P03", "the database did not become ready in time", "It may still be waking up. Retry in some seconds.");
+            "57P03", "the database did not become ready in time", "It may still be waking up. Retry in a few seconds.");
     private static final SqlError FROZEN_TOO_LONG =
-            new SqlError("57P03", "the database is moving to another writer", "Retry in some seconds.");
+            new SqlError("57P03", "the database is moving to another writer", "Retry in a few seconds.");
     private static final SqlError PAUSED_TOO_LONG =
-            new SqlError("57P03", "the database is paused by an administrator", "Retry in some seconds.");
+            new SqlError("57P03", "the database is paused by an administrator", "Retry in a few seconds.");
 
     private final PoolContext context;
     private final LinkedHashSet<PooledSession> waiting = new LinkedHashSet<>();

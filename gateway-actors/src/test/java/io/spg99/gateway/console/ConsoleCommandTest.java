@@ -29,6 +29,6 @@ class ConsoleCommandTest {
     void givenAnythingElse_thenTheErrorNamesTheHelp(String text) {
         ConsoleCommand.Wrong wrong = (ConsoleCommand.Wrong) ConsoleCommand.parse(text);
         assertEquals("42601", wrong.error().sqlState());
-        assertEquals("SHOW HELP lists them.", wrong.error().hint());
+        assertEquals("SHOW HELP lists the commands.", wrong.error().hint());
     }
 }

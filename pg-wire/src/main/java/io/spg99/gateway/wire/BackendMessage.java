@@ -141,7 +141,7 @@ public sealed interface BackendMessage {
     private static String text(ByteBuf body) {
         int length = body.bytesBefore((byte) 0);
         if (length < 0) {
-            throw new IndexOutOfBoundsException("text without an end");
+            throw new IndexOutOfBoundsException("unterminated string in message");
         }
         String text = body.readCharSequence(length, StandardCharsets.UTF_8).toString();
         body.skipBytes(1);

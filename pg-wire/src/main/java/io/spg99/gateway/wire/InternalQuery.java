@@ -137,7 +137,7 @@ public final class InternalQuery {
             }
             case Protocol.READY_FOR_QUERY -> {
                 if (body.readableBytes() == 1 && body.readByte() != Protocol.STATUS_IDLE) {
-                    fail(new SqlError("25001", "a transaction is open where none should be"));
+                    fail(new SqlError("25001", "a transaction is unexpectedly open on the server connection"));
                 }
                 result = new Result(List.copyOf(rows), error);
             }

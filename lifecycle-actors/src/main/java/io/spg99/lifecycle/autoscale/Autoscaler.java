@@ -91,7 +91,7 @@ public final class Autoscaler {
         }
         List<LoadSample> past = window(samples, now, settings.downAfter());
         if (!isWatched(past, settings.downAfter())) {
-            return stay("watched for less than " + seconds(settings.downAfter()));
+            return stay("load has been measured for less than " + seconds(settings.downAfter()));
         }
         return down(settings, policy, capacity, current, past);
     }
@@ -99,10 +99,10 @@ public final class Autoscaler {
     /** What was short all the time, whatever the load; or nothing. */
     private static String shortage(AutoscalerSettings settings, List<LoadSample> window) {
         if (window.stream().allMatch(sample -> sample.waiting() > 0)) {
-            return "clients wait for connections, ";
+            return "clients wait for server connections, ";
         }
         return window.stream().allMatch(sample -> sample.misses() >= settings.missesAt())
-                ? "the cache is too small for what is read, "
+                ? "the cache is too small for the data that is read, "
                 : "";
     }
 

@@ -293,7 +293,8 @@ final class Boot {
     /** A generation whose start position was chosen cannot be prepared again, so it needs a new number. */
     private Step.Go onNotPrepared(Existing database, BootAttempt.Preparing preparing, String reason) {
         return preparing.recovering()
-                ? startAnother(database, database.nextGeneration(), "not established: " + reason)
+                ? startAnother(
+                        database, database.nextGeneration(), "the Safekeepers did not reconcile their WAL: " + reason)
                 : Step.act(() -> {
                     become(new BootAttempt.AwaitingQuorum(database.generation(), reason));
                     requests.retry("wake", reason);
@@ -374,7 +375,7 @@ final class Boot {
             wake.ifPresent(current -> current.ended("follow"));
             return readyWhenComplete(starting.follows());
         }
-        return Step.act(() -> kill("Safekeepers do not follow: " + Outcome.why(outcome)));
+        return Step.act(() -> kill("the Safekeepers do not stream the writer's WAL: " + Outcome.why(outcome)));
     }
 
     Step.Go onConfigured(Existing database, GenerationEvent.Configured event) {
@@ -406,7 +407,7 @@ final class Boot {
             return Step.NOTHING;
         }
         return Step.go(
-                "writer configured, Safekeepers follow",
+                "the writer is configured and the Safekeepers stream its WAL",
                 this::onReady,
                 new GenerationReady(
                         starting.generation(),

@@ -104,7 +104,11 @@ final class CatalogProjection {
                 }
             }
             case Outcome.Failed<Done> failed -> {
-                actor.log().warn("catalog not written: again_in={} reason={}", RETRY_AFTER, failed.reason());
+                actor.log()
+                        .warn(
+                                "cannot write to the catalog, will retry: again_in={} reason={}",
+                                RETRY_AFTER,
+                                failed.reason());
                 actor.timers().start(Timer.PROJECT, RETRY_AFTER);
             }
         }

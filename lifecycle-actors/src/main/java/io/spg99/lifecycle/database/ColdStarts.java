@@ -22,7 +22,7 @@ public final class ColdStarts {
 
     void record(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(METRIC)
-                .description("time from the wish for a writer to its being ready, by phase")
+                .description("time from a wake request until the writer is ready, by phase")
                 .tag("phase", phase)
                 .publishPercentileHistogram()
                 .register(meters)

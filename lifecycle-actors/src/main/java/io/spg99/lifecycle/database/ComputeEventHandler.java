@@ -71,7 +71,7 @@ final class ComputeEventHandler {
     /** A compute whose actor has terminated counts as ended. */
     Step.Go onTerminated(Existing database, int generation) {
         if (computes.isCandidate(generation)) {
-            return onCandidateEnded(database, "its actor stopped unexpectedly");
+            return onCandidateEnded(database, "the compute's actor stopped unexpectedly");
         }
         if (!computes.isWriter(generation)) {
             return Step.NOTHING; // This is the usual case: it has reported Ended before.
@@ -129,7 +129,7 @@ final class ComputeEventHandler {
             case READY -> failover.onEndedWhileReady(database, ended);
             case STOPPING ->
                 Step.go(
-                        "writer ended",
+                        "the writer has stopped",
                         state -> stopping.onStopped(),
                         stopping.generationEnded(database, true, ended.reason()));
             case DELETING -> Step.act(() -> removal.resume(database));

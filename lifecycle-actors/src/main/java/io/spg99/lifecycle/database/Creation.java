@@ -60,7 +60,8 @@ final class Creation {
         if (callers.size() < MAX_CALLERS) {
             callers.add(caller);
         } else {
-            caller.tell(new DatabaseReply.Unavailable("too many wait for this creation"));
+            caller.tell(new DatabaseReply.Unavailable(
+                    "too many requests are waiting for this database to be created: try again in a moment"));
         }
     }
 
@@ -83,7 +84,7 @@ final class Creation {
         Instant now = actor.now();
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
             return Step.go(
-                    "base made",
+                    "base image ready",
                     database -> {
                         requests.clearFailures();
                         resume(database);

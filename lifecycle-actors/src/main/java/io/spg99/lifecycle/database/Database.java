@@ -483,7 +483,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> onRemoved(Existing database) {
-        return persist(database, "nothing is left of it", new DatabaseDeleted(actor.now()))
+        return persist(database, "all its data was removed", new DatabaseDeleted(actor.now()))
                 .thenRun(passivation::passivate);
     }
 

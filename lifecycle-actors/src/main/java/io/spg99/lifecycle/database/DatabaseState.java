@@ -337,7 +337,7 @@ sealed interface DatabaseState extends LifecycleMessage {
             case SizeChanged e ->
                 database.with(database.scaling().running(database.runningProfile()))
                         .withSpec(database.spec().withSize(e.size()))
-                        .chosen(e.size(), "the database's size");
+                        .chosen(e.size(), "the configured size");
             case HandoffStarted e -> database.with(database.scaling().preparing(e.generation(), e.profile()));
             case FreezeStarted e -> database;
             case DrainStarted e -> database;

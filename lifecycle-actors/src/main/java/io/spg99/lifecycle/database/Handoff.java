@@ -181,7 +181,11 @@ final class Handoff {
                         ? begin(database)
                         : Step.NOTHING;
             case PREPARING -> reconsider(database);
-            case FREEZING -> Step.go("gateways are told", state -> {}, new DrainStarted(actor.now()));
+            case FREEZING ->
+                Step.go(
+                        "the Gateways were asked to pause new transactions",
+                        state -> {},
+                        new DrainStarted(actor.now()));
             case SWITCHING -> complete();
             case DRAINING, STOPPING_OLD, STARTING_NEW, COOLDOWN, FAILED -> Step.NOTHING;
         };
@@ -209,7 +213,7 @@ final class Handoff {
                 database.scaling().preparing();
         return preparing.filter(database.chosenProfile()::equals).isPresent()
                 ? Step.NOTHING
-                : abandon("another profile was chosen: " + database.chosenProfile(), Duration.ZERO);
+                : abandon("another profile was requested: " + database.chosenProfile(), Duration.ZERO);
     }
 
     // ---- the candidate catches up --------------------------------------------------------------------------------
@@ -278,7 +282,8 @@ final class Handoff {
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
         if (oldest.isPresent()) {
-            return postpone("a transaction has been running for " + oldest.get().toMillis() + " ms: it is waited for");
+            return postpone("waiting for a transaction that has been running for "
+                    + oldest.get().toMillis() + " ms");
         }
         if (!phases.containsKey("prepare")) {
             phase("prepare");
@@ -303,7 +308,7 @@ final class Handoff {
         return switch (event) {
             case FreezeEvent.Drained drained -> drained(state);
             case FreezeEvent.Thawed thawed ->
-                postpone("clients are at work: transactions=" + thawed.running() + " pinned_sessions="
+                postpone("waiting for busy clients: transactions=" + thawed.running() + " pinned_sessions="
                         + thawed.pinned());
         };
     }
@@ -320,7 +325,8 @@ final class Handoff {
         // Clients are waiting, so this does not wait for the journal. If the actor is lost first, so is the writer.
         computes.tellWriter(GenerationCommand.HandOver.INSTANCE);
         pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
-        return new Step.Go("nothing runs", events, after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
+        return new Step.Go(
+                "no transaction is running", events, after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
     }
 
     private Step postpone(String reason) {
@@ -396,7 +402,7 @@ final class Handoff {
         // The candidate's number was persisted when the handoff began.
         quorum.prepare(database, database.scaling().candidate());
         return Step.go(
-                "the quorum has the last of the writer's WAL, or it has ended",
+                "the old writer has flushed its WAL to the quorum or has stopped",
                 state -> actor.timers().start(Timer.SWITCH, timings.switchLimit()),
                 new CandidateStarting(actor.now()));
     }
@@ -420,7 +426,7 @@ final class Handoff {
             following = true;
             return switchWhenComplete(database);
         }
-        return lost("the quorum cannot take the candidate: " + Outcome.why(outcome));
+        return lost("the Safekeepers did not accept the candidate: " + Outcome.why(outcome));
     }
 
     Step onAccepting(Existing database, GenerationEvent.Accepting event) {
@@ -441,7 +447,7 @@ final class Handoff {
         }
         configured = OptionalInt.of(event.version());
         if (accepting.isEmpty()) {
-            return lost("the candidate is configured, and has not said where it is");
+            return lost("the candidate is configured but has not reported its address");
         }
         phases.put("frozen", Duration.between(frozenSince, actor.now()));
         pools.admitCandidate(database, accepting.get());
@@ -454,7 +460,7 @@ final class Handoff {
         }
         awaitsQuorum = false;
         return Step.go(
-                "the candidate is configured, Safekeepers follow",
+                "the candidate is configured and the Safekeepers stream its WAL",
                 state -> {
                     actor.timers().cancel(Timer.SWITCH);
                     computes.promoteCandidate();
@@ -480,7 +486,7 @@ final class Handoff {
 
     private Step complete() {
         return Step.go(
-                "gateways are told",
+                "the Gateways were given the new writer",
                 state -> actor.timers().start(Timer.COOLDOWN, timings.cooldown()),
                 new HandoffCompleted(actor.now()));
     }
@@ -527,7 +533,7 @@ final class Handoff {
             case COOLDOWN ->
                 state == ScaleState.COOLDOWN
                         ? Step.go(
-                                "its time is over",
+                                "the cooldown has ended",
                                 after -> actor.tellSelf(Proceed.INSTANCE),
                                 new CooldownEnded(actor.now()))
                         : Step.NOTHING;

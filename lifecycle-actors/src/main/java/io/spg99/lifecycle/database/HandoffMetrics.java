@@ -19,7 +19,7 @@ public final class HandoffMetrics {
 
     void completed(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(PHASES)
-                .description("duration of each phase of a completed handoff; frozen is what clients wait for")
+                .description("duration of each phase of a completed handoff; clients wait during the phase frozen")
                 .tag("phase", phase)
                 .publishPercentileHistogram()
                 .register(meters)

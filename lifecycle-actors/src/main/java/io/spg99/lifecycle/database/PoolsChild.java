@@ -123,7 +123,7 @@ final class PoolsChild {
                 "58000",
                 "database \"" + database.spec().name() + "\" cannot be started",
                 "Try again in " + actor.timings().errorPause().toSeconds()
-                        + " s. Its last_error in the API says why.")));
+                        + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }
 
     void refuseDuringDeletion() {
@@ -200,7 +200,8 @@ final class PoolsChild {
     /** Starts {@link Timer#RESPAWN_POOLS} if {@code dead} was the current child. */
     void onTerminated(ActorRef<PoolsCommand> dead) {
         if (child.filter(dead::equals).isPresent()) {
-            actor.log().error("pools died: spawned again in {}", ChildSpawner.RESPAWN_AFTER);
+            actor.log()
+                    .error("the actor of the connection pools failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
             child = Optional.empty();
             actor.timers().start(Timer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
         }

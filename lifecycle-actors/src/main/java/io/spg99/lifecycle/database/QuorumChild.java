@@ -110,7 +110,7 @@ final class QuorumChild {
                 .warn(
                         "generation={} {}",
                         waiting.generation(),
-                        waiting.reason().orElse("commits go on: Safekeepers take WAL again"));
+                        waiting.reason().orElse("commits continue: the Safekeepers accept WAL again"));
     }
 
     Optional<String> whyCommitsWait() {
@@ -122,7 +122,7 @@ final class QuorumChild {
         if (child.filter(dead::equals).isEmpty()) {
             return false;
         }
-        actor.log().error("quorum died: spawned again in {}", ChildSpawner.RESPAWN_AFTER);
+        actor.log().error("the actor of the WAL quorum failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
         child = Optional.empty();
         whyCommitsWait = Optional.empty();
         actor.timers().start(Timer.RESPAWN_QUORUM, ChildSpawner.RESPAWN_AFTER);

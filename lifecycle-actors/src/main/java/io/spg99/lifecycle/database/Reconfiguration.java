@@ -14,7 +14,7 @@ import java.util.List;
 /** Handles a user's requests to change a database's settings, size or profile. */
 final class Reconfiguration {
 
-    private static final String ASKED_FOR = "asked for";
+    private static final String ASKED_FOR = "requested by a user";
 
     private final DatabaseContext actor;
     private final PoolsChild pools;
@@ -38,7 +38,7 @@ final class Reconfiguration {
             handoff.clearFailures();
             events.add(new SizeChanged(size, actor.now()));
         });
-        Step.Go step = new Step.Go("tunables changed", events, state -> {
+        Step.Go step = new Step.Go("settings changed", events, state -> {
             actor.tellSelf(Proceed.INSTANCE);
             pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
         });

@@ -81,7 +81,7 @@ final class Removal {
         if (inspected.activity().isEmpty()) {
             return Step.reply(
                     replyTo,
-                    new DatabaseReply.Unavailable("it is not known now whether connections are active; try again"));
+                    new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
         }
         int connections = inspected.activity().get().connections();
         return connections > 0

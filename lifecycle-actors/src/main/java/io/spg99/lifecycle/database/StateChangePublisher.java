@@ -97,7 +97,7 @@ final class StateChangePublisher {
 
     private void announce(DatabaseChange change) {
         announced = announced.thenCompose(done -> catalog.announce(change)).exceptionally(failure -> {
-            LOG.warn("database={} an event was not announced: {}", id, failure.toString());
+            LOG.warn("database={} cannot publish an event: {}", id, failure.toString());
             return Done.getInstance();
         });
     }

@@ -54,7 +54,7 @@ final class StatementMonitor {
     void save(List<StatementFigures> statements) {
         CompletionStage<Done> written = Outcome.attempt(() -> catalog.executed(id, statements))
                 .exceptionally(failure -> {
-                    LOG.info("database={} what statements took is lost: {}", id, failure.toString());
+                    LOG.info("database={} cannot save statement statistics: {}", id, failure.toString());
                     return Done.getInstance();
                 });
         saved = saved.thenCombine(written, (before, now) -> now);

@@ -111,10 +111,11 @@ final class StorageEventHandler {
         }
         boot.onQuorumLost();
         if (boot.needsQuorum()) {
-            return Step.act(() -> boot.kill("its quorum was lost while it prepared"));
+            return Step.act(() -> boot.kill("the actor of the WAL quorum failed during the start"));
         }
         if (database.scaleState() == ScaleState.STARTING_NEW) {
-            return failover.resolve(database, new Step.Lost("its quorum was lost while it took over"));
+            return failover.resolve(
+                    database, new Step.Lost("the actor of the WAL quorum failed while the candidate took over"));
         }
         return Step.NOTHING;
     }
@@ -144,6 +145,7 @@ final class StorageEventHandler {
             return actor.ignoreStale(outcome);
         }
         return Step.act(() -> computes.killReadyWriter(
-                "its quorum was lost and another does not follow it: " + Outcome.why(outcome)));
+                "the actor of the WAL quorum failed, and its replacement cannot follow the writer: "
+                        + Outcome.why(outcome)));
     }
 }

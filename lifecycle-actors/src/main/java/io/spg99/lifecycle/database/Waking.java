@@ -85,13 +85,13 @@ final class Waking {
             demand.deferWake();
             return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));
         }
-        return boot.start(database, "somebody waits");
+        return boot.start(database, "a client is waiting");
     }
 
     /** The back-off after a short-lived writer is over. */
     Step.Go onRetryWhileStopped(Existing database) {
         return demand.isWakeDeferred() && !stopping.isLeaving()
-                ? boot.start(database, "the writer before was short-lived")
+                ? boot.start(database, "retry after a writer that failed soon after its start")
                 : actor.ignoreStale(Timer.RETRY);
     }
 
@@ -124,9 +124,9 @@ final class Waking {
         }
         computes.abandonWriter();
         boot.forget();
-        String reason = requests.lastFailure().orElse("the quorum could not be reached");
+        String reason = requests.lastFailure().orElse("the Safekeeper quorum could not be reached");
         return Step.go(
-                "nobody waits any longer",
+                "no client is waiting any longer",
                 state -> stopping.onStopped(),
                 stopping.generationEnded(database, false, reason));
     }

@@ -158,9 +158,11 @@ public final class MeterBook implements Meter {
         if (failure.isPresent() != failing) {
             failing = failure.isPresent();
             if (failing) {
-                LOG.info("measurements are lost, usage is written later: reason={}", String.valueOf(failure.get()));
+                LOG.info(
+                        "cannot write to the catalog; metrics are dropped, and usage will be written later: reason={}",
+                        String.valueOf(failure.get()));
             } else {
-                LOG.info("measurements are written again");
+                LOG.info("metrics are being written to the catalog again");
             }
         }
     }
@@ -173,7 +175,7 @@ public final class MeterBook implements Meter {
                 .copy()
                 .orTimeout(LAST_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> {
-                    LOG.info("the usage of the last seconds is lost: reason={}", failure.toString());
+                    LOG.info("cannot save the usage of the last seconds: reason={}", failure.toString());
                     return Done.getInstance();
                 });
     }

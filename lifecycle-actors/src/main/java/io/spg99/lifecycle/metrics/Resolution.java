@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public record Resolution(Duration range, Duration step, Duration source) {
 
-    public static final String RULE = "must be a time from 15m to 30d, like 15m, 6h or 7d";
+    public static final String RULE = "must be a duration from 15m to 30d, such as 15m, 6h or 7d";
 
     /** More than a chart has columns for. */
     public static final int MAX_POINTS = 360;

@@ -298,7 +298,7 @@ class HandoffTest {
         prepare(3);
         assertEquals(Profile.L1, resize(Profile.L1).targetProfile());
         assertEquals(
-                "another profile was chosen: L1",
+                "another profile was requested: L1",
                 world.expectWritten(DatabaseEvent.HandoffAbandoned.class).reason());
     }
 
@@ -369,6 +369,6 @@ class HandoffTest {
                 .until(() -> world.written().stream()
                         .anyMatch(event -> event instanceof DatabaseEvent.ProfileChosen chosen
                                 && chosen.profile() == Profile.L2
-                                && chosen.reason().contains("clients wait for connections")));
+                                && chosen.reason().contains("clients wait for server connections")));
     }
 }

@@ -50,7 +50,7 @@ final class Batches<T> {
         synchronized (this) {
             if (waiting.size() >= WAITING) {
                 return CompletableFuture.failedStage(new CatalogUnavailable(
-                        "too many changes wait for the catalog", new IllegalStateException("limit=" + WAITING)));
+                        "too many changes are waiting for the catalog", new IllegalStateException("limit=" + WAITING)));
             }
             waiting.add(item);
             if (writing) {

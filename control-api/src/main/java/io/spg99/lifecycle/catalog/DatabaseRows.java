@@ -79,7 +79,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                     } catch (SQLException e) {
                         if (Sql.isDuplicate(e)) {
                             throw new CatalogConflict("a database named \"" + spec.name()
-                                    + "\" exists in this tenant: choose another name");
+                                    + "\" already exists in this tenant: choose another name");
                         }
                         throw e;
                     }
@@ -239,7 +239,7 @@ public final class DatabaseRows implements DatabaseCatalog {
             return Json.MAPPER.readValue(json, type);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(
-                    "catalog holds what this program cannot read: type=" + type.getSimpleName(), e);
+                    "the catalog holds a value that this version cannot read: type=" + type.getSimpleName(), e);
         }
     }
 }

@@ -102,7 +102,10 @@ public final class LogRows {
         }
         sql.transaction(connection -> write(connection, batch)).whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.info("lines of databases' logs are lost: lines={} reason={}", batch.size(), failure.toString());
+                LOG.info(
+                        "cannot save database log lines, so they are dropped: lines={} reason={}",
+                        batch.size(),
+                        failure.toString());
                 lost(batch);
             }
             write();

@@ -55,7 +55,7 @@ public enum Plan {
             row.next();
             if (row.getLong(1) >= limit) {
                 throw new CatalogLimit(
-                        "the plan %s has room for %d %s%s: delete one that you do not need, or choose the plan %s"
+                        "the plan %s allows %d %s%s: delete one that you do not need, or choose the plan %s"
                                 .formatted(plan.word(), limit, what, limit == 1 ? "" : "s", STANDARD_PAYG.word()));
             }
         }
@@ -84,9 +84,9 @@ public enum Plan {
                     : egressBytes >= limit.egressBytes() ? (limit.egressBytes() >> 30) + " GiB of egress" : "";
             return used.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(
-                            "the %s of the plan %s are used up for this month: choose the plan %s, or wait for the next month"
-                                    .formatted(used, word(), STANDARD_PAYG.word()));
+                    : Optional.of(("the %s of the plan %s are used up for this month:"
+                                    + " choose the plan %s, or wait for the next month")
+                            .formatted(used, word(), STANDARD_PAYG.word()));
         });
     }
 }

@@ -44,7 +44,9 @@ public final class Reconciler {
                                 run().whenComplete((seen, failure) -> {
                                     underWay.set(false);
                                     if (failure != null) {
-                                        LOG.warn("databases not looked after: reason={}", failure.getMessage());
+                                        LOG.warn(
+                                                "cannot list the databases to reconcile, will retry: reason={}",
+                                                failure.getMessage());
                                     }
                                 });
                             }
@@ -72,7 +74,7 @@ public final class Reconciler {
         for (DatabaseRow row : portion) {
             last = last.thenCompose(before -> settle(row)).exceptionally(failure -> {
                 LOG.warn(
-                        "database not settled: database={} state={} reason={}",
+                        "cannot reconcile a database, will retry: database={} state={} reason={}",
                         row.spec().databaseId(),
                         row.state(),
                         failure.getMessage());

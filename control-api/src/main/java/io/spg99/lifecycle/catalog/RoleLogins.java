@@ -50,7 +50,7 @@ final class RoleLogins {
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         LOG.warn(
-                                "logins of roles are not known to Gateways: database={} reason={}",
+                                "cannot save the logins of roles for the Gateways: database={} reason={}",
                                 databaseId,
                                 failure.toString());
                     }

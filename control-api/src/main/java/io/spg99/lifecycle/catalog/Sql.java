@@ -73,7 +73,7 @@ final class Sql implements AutoCloseable {
         try {
             threads.execute(() -> complete(result, work));
         } catch (RejectedExecutionException e) {
-            result.completeExceptionally(new CatalogUnavailable("too many requests wait for the catalog", e));
+            result.completeExceptionally(new CatalogUnavailable("too many requests are waiting for the catalog", e));
         }
         return result;
     }
@@ -85,7 +85,7 @@ final class Sql implements AutoCloseable {
                 tryOnce(result, work, left > 0);
             }
         } catch (SQLException e) {
-            result.completeExceptionally(new CatalogUnavailable("the catalog cannot be asked: " + e.getMessage(), e));
+            result.completeExceptionally(new CatalogUnavailable("the catalog is unavailable: " + e.getMessage(), e));
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
         }

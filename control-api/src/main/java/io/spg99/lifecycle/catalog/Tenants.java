@@ -56,7 +56,8 @@ public final class Tenants {
             insert.executeUpdate();
         } catch (SQLException e) {
             if (Sql.isDuplicate(e)) {
-                throw new CatalogConflict("a tenant named \"" + tenant.name() + "\" exists: choose another name");
+                throw new CatalogConflict(
+                        "a tenant named \"" + tenant.name() + "\" already exists: choose another name");
             }
             throw e;
         }

@@ -37,7 +37,7 @@ final class ActivityRoutes {
         }
         Optional<String[]> database = request.query("database").map(text -> text.split("/", -1));
         if (database.filter(parts -> parts.length != 2).isPresent()) {
-            throw ApiError.badField("database", "query parameter \"database\" must be like tenant/name");
+            throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
         }
         int limit = request.limit();
         return events.before(

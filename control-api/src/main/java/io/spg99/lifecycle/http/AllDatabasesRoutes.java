@@ -49,7 +49,8 @@ final class AllDatabasesRoutes {
         if (text.length() > SEARCH_LENGTH || text.indexOf(0) >= 0) {
             throw ApiError.badField(
                     "search",
-                    "query parameter \"search\" must be a part of a name, at most " + SEARCH_LENGTH + " characters");
+                    "query parameter \"search\" must be a part of a name, with at most " + SEARCH_LENGTH
+                            + " characters");
         }
         Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
         String sort = request.query("sort").orElse(Order.NAME.word());
@@ -68,8 +69,7 @@ final class AllDatabasesRoutes {
                                                 ", ",
                                                 Arrays.stream(Order.values())
                                                         .map(Order::word)
-                                                        .toList())
-                                        + ", or one of them after a minus")),
+                                                        .toList()) + ", with a leading minus for descending order")),
                 descending,
                 limit,
                 offset);

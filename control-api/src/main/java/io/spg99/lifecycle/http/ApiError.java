@@ -51,7 +51,9 @@ final class ApiError extends RuntimeException {
 
     /** A browser's session is used by a page of somebody else, or by something that is no browser. */
     static ApiError otherSite() {
-        return forbidden("this does not come from the Console's own page: open it anew, or use an API key", Map.of());
+        return forbidden(
+                "the request does not come from the Console's own page: reload the Console, or use an API key",
+                Map.of());
     }
 
     static ApiError preconditionFailed(String message) {
@@ -66,7 +68,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(
                 StatusCodes.METHOD_NOT_ALLOWED,
                 "MethodNotAllowed",
-                "this path does not know that method: use " + allowed,
+                "this path does not support that method: use " + allowed,
                 Map.of("allowed", allowed));
     }
 
@@ -83,7 +85,8 @@ final class ApiError extends RuntimeException {
                 StatusCodes.CONFLICT,
                 "OperationDisabled",
                 what
-                        + " is disabled on this platform (lifecycle-actions = disabled): databases wake when they are used and"
+                        + " is disabled on this platform (lifecycle-actions = disabled):"
+                        + " databases wake when they are used and"
                         + " stop when they are idle",
                 Map.of());
     }
@@ -116,7 +119,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(
                 tooLarge ? status : StatusCodes.BAD_REQUEST,
                 tooLarge ? "TooLarge" : "BadRequest",
-                "the request cannot be read, correct it: " + reason,
+                "the request is malformed: " + reason,
                 Map.of());
     }
 
@@ -136,7 +139,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(
                 StatusCodes.INTERNAL_SERVER_ERROR,
                 "Internal",
-                "something went wrong here; tell the operator this reference: " + reference,
+                "internal error; give the operator this reference, which identifies it in the log: " + reference,
                 Map.of("reference", reference));
     }
 

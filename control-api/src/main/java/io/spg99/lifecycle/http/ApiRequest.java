@@ -49,7 +49,7 @@ record ApiRequest(
     String name(String part) {
         String name = path(part);
         if (!ObjectName.isValid(name)) {
-            throw ApiError.badField(part, "the name in the path breaks the rule: " + ObjectName.RULE);
+            throw ApiError.badField(part, "the name in the path is invalid: " + ObjectName.RULE);
         }
         return name;
     }

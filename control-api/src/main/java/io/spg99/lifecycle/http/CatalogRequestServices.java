@@ -62,6 +62,6 @@ final class CatalogRequestServices implements RequestServices {
 
     @Override
     public ApiError nothingHere() {
-        return ApiError.notFound("there is nothing at this path: GET /v2/openapi.json describes what there is");
+        return ApiError.notFound("there is nothing at this path: GET /v2/openapi.json describes the API");
     }
 }

@@ -53,6 +53,6 @@ final class ConnectionString {
 
     private static ApiError wrong() {
         return ApiError.badField(
-                HEADER, "header \"" + HEADER + "\" must be like postgres://user:password@host/database");
+                HEADER, "header \"" + HEADER + "\" must have the form postgres://user:password@host/database");
     }
 }

@@ -62,7 +62,7 @@ final class ConsoleRoutes {
 
     private static CompletionStage<HttpResponse> file(ApiRequest request, Optional<ConsoleFiles.Content> found) {
         ConsoleFiles.Content content =
-                found.orElseThrow(() -> ApiError.notFound("the Console has no such file: begin at /"));
+                found.orElseThrow(() -> ApiError.notFound("the Console has no such file: open / instead"));
         HttpResponse response = HttpResponse.create()
                 .addHeader(RawHeader.create("ETag", content.tag()))
                 .addHeader(RawHeader.create("Cache-Control", "no-cache"))

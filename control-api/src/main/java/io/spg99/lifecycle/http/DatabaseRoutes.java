@@ -106,7 +106,8 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> create(ApiRequest request, String name, boolean start) {
         if (name.equals(TenantDirectory.CONSOLE)) {
-            throw ApiError.badField("name", "the name \"" + name + "\" is that of the admin console: choose another");
+            throw ApiError.badField(
+                    "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
         }
         Tunables defaults = new Tunables(settings.idleTimeout(), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
         Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, defaults).after(Sizing.Request.of(request.body()));
@@ -140,7 +141,7 @@ final class DatabaseRoutes {
         Throwable cause = HttpApi.cause(failure);
         return cause instanceof TimeoutException
                 ? ApiError.unavailable("the database is still being created: GET /v2/tenants/" + spec.tenant() + "/dbs/"
-                        + spec.name() + " tells when its state is stopped")
+                        + spec.name() + " shows the state stopped when it is done")
                 : cause;
     }
 
@@ -343,7 +344,7 @@ final class DatabaseRoutes {
     }
 
     private static ApiError notFound() {
-        return ApiError.notFound("there is no such database in this tenant: GET …/dbs lists those there are");
+        return ApiError.notFound("there is no such database in this tenant: GET …/dbs lists its databases");
     }
 
     private static HttpResponse described(StatusCode status, DatabaseView view) {

@@ -86,8 +86,8 @@ public record EarlyApi(
         }
 
         private static ApiError notYet() {
-            return ApiError.unavailable("the platform is starting, and so far only lets nodes join:"
-                    + " GET /v2/health says what it waits for");
+            return ApiError.unavailable("the platform is starting and so far accepts only nodes that join:"
+                    + " GET /v2/health says what it is waiting for");
         }
     }
 }

@@ -180,8 +180,8 @@ public final class HttpApi {
             if (!route.query().contains(name)) {
                 throw ApiError.badRequest("unknown query parameter: "
                         + (route.query().isEmpty()
-                                ? "this path takes none"
-                                : "known are " + String.join(", ", route.query())));
+                                ? "this path has no parameters"
+                                : "valid parameters are " + String.join(", ", route.query())));
             }
             if (query.put(name, parameter.second()) != null) {
                 throw ApiError.badField(name, "query parameter \"" + name + "\" is given twice");
@@ -238,9 +238,10 @@ public final class HttpApi {
             return ApiError.badRequest("a chunk of the body is too large: send smaller chunks, or a Content-Length");
         }
         return switch (failure) {
-            case TimeoutException timeout -> ApiError.badRequest("the body did not arrive in time: send it at once");
+            case TimeoutException timeout ->
+                ApiError.badRequest("the body did not arrive in time: send it without pauses");
             case EntityStreamSizeException tooLarge -> ApiError.tooLarge(maxBytes);
-            default -> ApiError.badRequest("the body did not arrive whole: send it again");
+            default -> ApiError.badRequest("the body is incomplete: send it again");
         };
     }
 
@@ -251,13 +252,13 @@ public final class HttpApi {
             case CatalogConflict conflict -> ApiError.conflict(String.valueOf(conflict.getMessage()));
             case CatalogUnavailable unavailable -> {
                 LOG.warn("catalog unavailable: {} {}", request.method().value(), unavailable.getMessage());
-                yield ApiError.unavailable("the catalog cannot be asked now: try again in a moment");
+                yield ApiError.unavailable("the catalog is unavailable: try again in a moment");
             }
             case IllegalUriException illegal ->
-                ApiError.badRequest("the path or query cannot be read, correct it: "
-                        + illegal.info().summary());
+                ApiError.badRequest(
+                        "the path or query is malformed: " + illegal.info().summary());
             case TimeoutException timeout ->
-                ApiError.unavailable("no answer in time: check what became of the request, then try again");
+                ApiError.unavailable("the request timed out: check whether it took effect before you retry");
             default -> {
                 String reference = UUID.randomUUID().toString();
                 LOG.error(

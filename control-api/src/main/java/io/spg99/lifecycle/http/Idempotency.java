@@ -55,11 +55,12 @@ final class Idempotency {
     }
 
     static ApiError stillRuns() {
-        return ApiError.unavailable("the first request with this Idempotency-Key still runs: try again in a moment");
+        return ApiError.unavailable(
+                "the first request with this Idempotency-Key is still running: try again in a moment");
     }
 
     static ApiError usedForAnother() {
-        return ApiError.conflict("this Idempotency-Key was used for another request: take a new one for each");
+        return ApiError.conflict("this Idempotency-Key was used for another request: use a new key for each request");
     }
 
     /** An answer that may be another one next time is not kept. */

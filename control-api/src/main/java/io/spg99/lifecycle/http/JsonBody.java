@@ -47,7 +47,8 @@ final class JsonBody {
         object.fieldNames().forEachRemaining(field -> {
             if (!known.contains(field)) {
                 throw ApiError.badField(
-                        field, "unknown field \"" + shorten(field) + "\": known are " + String.join(", ", known));
+                        field,
+                        "unknown field \"" + shorten(field) + "\": valid fields are " + String.join(", ", known));
             }
         });
         return new JsonBody(object);
@@ -101,7 +102,8 @@ final class JsonBody {
     Optional<String> email(String field) {
         return label(field).map(text -> {
             if (!EMAIL.matcher(text).matches()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be an address like ada@example.com");
+                throw ApiError.badField(
+                        field, "field \"" + field + "\" must be an email address, such as ada@example.com");
             }
             return text;
         });
@@ -114,7 +116,7 @@ final class JsonBody {
 
     /** An array of such words; empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
-        String rule = "field \"" + field + "\" must be an array of words from " + String.join(", ", known);
+        String rule = "field \"" + field + "\" must be an array with values from " + String.join(", ", known);
         List<T> words = new ArrayList<>();
         node(field).ifPresent(array -> {
             if (!array.isArray()) {
@@ -169,7 +171,7 @@ final class JsonBody {
     String name(String field) {
         String name = text(field).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" is missing"));
         if (!ObjectName.isValid(name)) {
-            throw ApiError.badField(field, "field \"" + field + "\" breaks the rule: " + ObjectName.RULE);
+            throw ApiError.badField(field, "field \"" + field + "\" is invalid: " + ObjectName.RULE);
         }
         return name;
     }
@@ -195,7 +197,7 @@ final class JsonBody {
     Optional<Duration> idleTimeout(String field) {
         return node(field)
                 .map(JsonNode::asText)
-                .map(parsed(field, IdleTimeout::parse, "breaks the rule: " + IdleTimeout.RULE));
+                .map(parsed(field, IdleTimeout::parse, "is invalid: " + IdleTimeout.RULE));
     }
 
     /** 0 or 1. */

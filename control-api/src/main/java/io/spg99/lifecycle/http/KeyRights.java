@@ -18,7 +18,7 @@ final class KeyRights {
     static ApiKey check(Route route, ApiKey key) {
         if (route.access() == Route.Access.ACCOUNT && key.scope() == Scope.TENANT) {
             throw ApiError.forbidden(
-                    "this API key is for one tenant: use one with scope account",
+                    "this API key is limited to one tenant: use one with scope account",
                     Map.of("scope", key.scope().word()));
         }
         List<String> missing = route.needs().stream()
@@ -28,7 +28,7 @@ final class KeyRights {
                 .toList();
         if (!missing.isEmpty()) {
             throw ApiError.forbidden(
-                    "this API key may not do that: use one with " + String.join(", ", missing),
+                    "this API key lacks a permission: use one with " + String.join(", ", missing),
                     Map.of("missing", missing));
         }
         return key;

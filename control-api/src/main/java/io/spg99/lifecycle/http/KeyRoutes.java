@@ -68,13 +68,13 @@ final class KeyRoutes {
         Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
         Optional<Instant> expiresAt = body.time("expires_at");
         if (expiresAt.filter(end -> !end.isAfter(Instant.now())).isPresent()) {
-            throw ApiError.badField("expires_at", "field \"expires_at\" is in the past: name a time to come");
+            throw ApiError.badField("expires_at", "field \"expires_at\" is in the past: give a time in the future");
         }
         Scope scope =
                 body.word("scope", Scope::parse, SCOPES).orElse(body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT);
         if (scope == Scope.GLOBAL && request.key().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(
-                    "only a global API key makes another: choose scope account or tenant",
+                    "only a global API key can create a global key: choose scope account or tenant",
                     Map.of("scope", request.key().scope().word()));
         }
         if (scope == Scope.TENANT && permissions.contains(Permission.CAN_CREATE_TENANT)) {
@@ -94,16 +94,18 @@ final class KeyRoutes {
     private CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
         if (scope != Scope.TENANT) {
             if (body.has("tenant")) {
-                throw ApiError.badField("tenant", "field \"tenant\" belongs to scope tenant: leave one of the two out");
+                throw ApiError.badField(
+                        "tenant", "field \"tenant\" is allowed only with scope tenant: remove it, or change the scope");
             }
             return CompletableFuture.completedStage(Optional.empty());
         }
         String wanted = body.label("tenant")
-                .orElseThrow(() -> ApiError.badField("tenant", "scope tenant needs field \"tenant\": name or id"));
+                .orElseThrow(() -> ApiError.badField(
+                        "tenant", "scope tenant needs field \"tenant\" with the tenant's name or id"));
         return catalog.tenants().find(wanted).thenApply(found -> {
             if (found.isEmpty()) {
                 throw ApiError.badField(
-                        "tenant", "field \"tenant\" names none that exists: GET /v2/tenants lists them");
+                        "tenant", "field \"tenant\" does not name an existing tenant: GET /v2/tenants lists them");
             }
             return found;
         });
@@ -126,7 +128,7 @@ final class KeyRoutes {
     private CompletionStage<HttpResponse> revoke(ApiRequest request) {
         return find(request).thenCompose(key -> {
             if (key.id().equals(request.key().id())) {
-                throw ApiError.conflict("this is the key that you are using: revoke it with another one");
+                throw ApiError.conflict("an API key cannot revoke itself: use another key for this request");
             }
             return catalog.apiKeys().revoke(key.id()).thenApply(done -> Responses.json(StatusCodes.OK, json(key)));
         });
@@ -142,8 +144,7 @@ final class KeyRoutes {
         return catalog.apiKeys()
                 .get(wanted)
                 .thenApply(found -> found.filter(key -> sees(reader, key))
-                        .orElseThrow(() ->
-                                ApiError.notFound("there is no such API key: GET /v2/keys lists those there are")));
+                        .orElseThrow(() -> ApiError.notFound("there is no such API key: GET /v2/keys lists the keys")));
     }
 
     private static boolean sees(ApiKey reader, ApiKey other) {

@@ -89,7 +89,7 @@ final class NodeRoutes {
     private CompletionStage<HttpResponse> createToken(ApiRequest request) {
         if (request.key().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(
-                    "only a global API key lets machines join: use one with scope global",
+                    "only a global API key can manage nodes: use one with scope global",
                     Map.of("scope", request.key().scope().word()));
         }
         Set<String> allowed = roles(request.body());
@@ -99,7 +99,7 @@ final class NodeRoutes {
             throw ApiError.badField(
                     "expires_at",
                     "field \"expires_at\" must be within the next " + LONGEST_LIFE.toDays()
-                            + " days: name such a time, or leave it out for an hour");
+                            + " days: give an earlier time, or leave it out for one hour");
         }
         String token = new JoinToken(secrets.nodeToken(), admission.fingerprint(), admission.urls()).word();
         return tokens.add(token, new NodeTokens.Terms(allowed, expiresAt)).thenApply(done -> {
@@ -119,19 +119,19 @@ final class NodeRoutes {
     private CompletionStage<HttpResponse> join(ApiRequest request) {
         JsonBody body = request.body();
         String token = body.secret("token")
-                .orElseThrow(
-                        () -> ApiError.badField("token", "field \"token\" is missing: 'spg99 token create' makes one"));
+                .orElseThrow(() ->
+                        ApiError.badField("token", "field \"token\" is missing: 'spg99 token create' creates one"));
         Set<String> wanted = roles(body);
         if (wanted.isEmpty()) {
-            throw ApiError.badField("roles", "field \"roles\" is missing: say what the node does");
+            throw ApiError.badField("roles", "field \"roles\" is missing: list the roles of the node");
         }
         if (wanted.contains(CONTROL) && !isEncrypted) {
-            throw ApiError.conflict("this API is not encrypted, and the platform's keys do not leave it so:"
-                    + " a control node joins a platform that runs as 'spg99 node'");
+            throw ApiError.conflict("this API does not use TLS, so it cannot send the platform's keys:"
+                    + " a control node can only join a platform that runs as 'spg99 node'");
         }
         String host = host(body, "host")
-                .orElseThrow(
-                        () -> ApiError.badField("host", "field \"host\" is missing: say where others reach the node"));
+                .orElseThrow(() -> ApiError.badField(
+                        "host", "field \"host\" is missing: give the address at which other nodes reach this one"));
         Applicant applicant = new Applicant(
                 wanted,
                 Stream.concat(Stream.of(host), host(body, "gateway_host").stream())
@@ -157,7 +157,7 @@ final class NodeRoutes {
         return body.label(field).map(host -> {
             if (!HOST.matcher(host).matches()) {
                 throw ApiError.badField(
-                        field, "field \"" + field + "\" must be a host's name or address, without a port");
+                        field, "field \"" + field + "\" must be a host name or an IP address, without a port");
             }
             return host;
         });
@@ -166,18 +166,17 @@ final class NodeRoutes {
     private static void requireGood(Verdict verdict) {
         switch (verdict) {
             case Verdict.Good good -> {}
-            case Verdict.Unknown unknown -> throw refused("this platform knows no such token");
+            case Verdict.Unknown unknown -> throw refused("this token is unknown to the platform");
             case Verdict.Used used ->
-                throw refused("this token was used at " + used.at() + ", and is good for one node");
-            case Verdict.Expired expired -> throw refused("this token was valid until " + expired.at());
+                throw refused("this token was already used at " + used.at() + ", and is valid for one node only");
+            case Verdict.Expired expired -> throw refused("this token expired at " + expired.at());
             case Verdict.OtherRoles other ->
-                throw refused("this token is for nodes with no other roles than "
-                        + String.join(", ", new TreeSet<>(other.allowed())));
+                throw refused("this token allows only the roles " + String.join(", ", new TreeSet<>(other.allowed())));
         }
     }
 
     private static ApiError refused(String why) {
-        return ApiError.forbidden(why + ": make another with 'spg99 token create'", Map.of());
+        return ApiError.forbidden(why + ": create another with 'spg99 token create'", Map.of());
     }
 
     private static Map<String, Object> json(Papers papers) {

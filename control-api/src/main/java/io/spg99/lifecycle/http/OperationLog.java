@@ -65,7 +65,10 @@ final class OperationLog {
                 request.fromConsole() ? "console" : "api");
         events.add(operation).whenComplete((done, failure) -> {
             if (failure != null) {
-                LOG.warn("operation not among the events: operation={} reason={}", name, failure.toString());
+                LOG.warn(
+                        "cannot record an operation in the event log: operation={} reason={}",
+                        name,
+                        failure.toString());
             }
         });
     }

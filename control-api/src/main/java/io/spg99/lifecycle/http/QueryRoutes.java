@@ -99,8 +99,7 @@ final class QueryRoutes {
                 .thenCompose(database -> databases.look(database.id(), Optional.of(id)))
                 .thenApply(seen -> {
                     if (!seen.cancelled()) {
-                        throw ApiError.notFound(
-                                "this query is not running (any more): GET …/queries lists those that are");
+                        throw ApiError.notFound("this query is not running: GET …/queries lists the running ones");
                     }
                     return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
                 });

@@ -57,7 +57,9 @@ final class Responses {
     static HttpResponse outcomeUnknown(String cause) {
         Map<String, Object> body = new LinkedHashMap<>();
         body.put("error", "Unavailable");
-        body.put("message", cause + ", so the outcome is unknown: check what became of the request before you retry");
+        body.put(
+                "message",
+                cause + ", so the outcome is unknown: check whether the request took effect before you retry");
         body.put("details", Map.of());
         body.put("outcome", "unknown");
         return json(StatusCodes.SERVICE_UNAVAILABLE, body)

@@ -29,7 +29,8 @@ final class SettingsTag {
                         .noneMatch(word -> word.equals("*") || word.equals(tag)))
                 .isEmpty();
         if (!right) {
-            throw ApiError.preconditionFailed("somebody has changed the settings since: GET them again, then decide");
+            throw ApiError.preconditionFailed(
+                    "the settings have changed since you read them: GET them again, and retry with the new ETag");
         }
     }
 }

@@ -87,7 +87,7 @@ final class SqlBody {
         }
         SqlWork work = SqlWork.script(sendable(SCRIPT, script.textValue()), maxRows());
         if (work.turns().isEmpty()) {
-            throw ApiError.badField(SCRIPT, "field \"script\" has no statement in it");
+            throw ApiError.badField(SCRIPT, "field \"script\" contains no statement");
         }
         checkCount(SCRIPT, work.turns().size());
         return Optional.of(work);
@@ -161,13 +161,13 @@ final class SqlBody {
         JsonNode query = node.path(QUERY);
         JsonNode params = node.path(PARAMS);
         if (!query.isTextual()) {
-            throw ApiError.badField(QUERY, "field \"query\" is missing, or no string");
+            throw ApiError.badField(QUERY, "field \"query\" is missing or is not a string");
         }
         if (!params.isMissingNode() && !params.isNull() && !params.isArray()) {
             throw ApiError.badField(PARAMS, "field \"params\" must be an array, with a value for each $1, $2, …");
         }
         if (params.size() > Short.MAX_VALUE * 2 + 1) {
-            throw ApiError.badField(PARAMS, "field \"params\" has more values than a statement can take: 65535");
+            throw ApiError.badField(PARAMS, "field \"params\" has too many values: a statement takes at most 65535");
         }
         return new SqlStatement(
                 sendable(QUERY, query.textValue()),

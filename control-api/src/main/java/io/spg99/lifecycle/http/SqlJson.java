@@ -48,7 +48,7 @@ final class SqlJson {
             }
             return value;
         } catch (StreamConstraintsException e) {
-            throw ApiError.badRequest("the body has too many values, or one inside too many others: send it in parts");
+            throw ApiError.badRequest("the body has too many values or is nested too deeply: send it in parts");
         } catch (JsonProcessingException e) {
             throw ApiError.badRequest("the body is not valid JSON: send {\"query\": \"SELECT 1\", \"params\": []}");
         } catch (IOException e) {

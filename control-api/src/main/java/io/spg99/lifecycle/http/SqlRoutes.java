@@ -135,8 +135,8 @@ final class SqlRoutes {
                                 credentials.password(),
                                 request.path("database"),
                                 Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
-                        .orElseThrow(() ->
-                                ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are")))
+                        .orElseThrow(
+                                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
                 .exceptionallyCompose(failure -> refuse(request, failure))
                 .thenCompose(login -> run(request, login, body -> body.script().orElseGet(body::work)));
     }
@@ -196,13 +196,13 @@ final class SqlRoutes {
     private CompletionStage<HttpResponse> tunnel(ApiRequest request) {
         WebSocketUpgrade upgrade = request.http()
                 .getAttribute(AttributeKeys.webSocketUpgrade)
-                .orElseThrow(
-                        () -> ApiError.notFound(
-                                "this path is for WebSockets that carry PostgreSQL's protocol: GET /v2/openapi.json describes the API"));
+                .orElseThrow(() -> ApiError.notFound("this path is for WebSockets that carry PostgreSQL's protocol:"
+                        + " GET /v2/openapi.json describes the API"));
         int maxTunnels = runner.settings().maxTunnels();
         if (tunnels.incrementAndGet() > maxTunnels) {
             tunnels.decrementAndGet();
-            throw ApiError.tooMany("there are " + maxTunnels + " WebSockets already: close some, or try again later");
+            throw ApiError.tooMany(
+                    "the limit of " + maxTunnels + " WebSockets is reached: close some, or try again later");
         }
         Flow<Message, Message, NotUsed> messages = Flow.of(Message.class)
                 .watchTermination((nothing, ended) -> {

@@ -120,7 +120,7 @@ final class TenantRoutes {
 
     private static <T> T orNotFound(Optional<T> tenant) {
         return tenant.orElseThrow(
-                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are"));
+                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants"));
     }
 
     private CompletionStage<HttpResponse> credentials(ApiRequest request) {
@@ -152,7 +152,10 @@ final class TenantRoutes {
     private void deleteDatabase(String databaseId) {
         databases.delete(databaseId, true).whenComplete((reply, failure) -> {
             if (failure != null) {
-                LOG.warn("deletion not started: database={} reason={}", databaseId, failure.getMessage());
+                LOG.warn(
+                        "cannot start the deletion of a database: database={} reason={}",
+                        databaseId,
+                        failure.getMessage());
             }
         });
     }

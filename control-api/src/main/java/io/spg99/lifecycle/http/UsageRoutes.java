@@ -149,7 +149,7 @@ final class UsageRoutes {
     private CompletionStage<HttpResponse> choose(ApiRequest request) {
         if (request.key().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(
-                    "a plan is chosen by who runs the platform: use an API key with scope global",
+                    "this API key cannot change the plan: use an API key with scope global",
                     Map.of("scope", request.key().scope().word()));
         }
         Plan plan = request.body()

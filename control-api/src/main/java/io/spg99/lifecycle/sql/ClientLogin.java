@@ -66,7 +66,7 @@ final class ClientLogin {
             }
             case OK ->
                 isProven ? Bare.LOGGED_IN : refused("28000", "the server did not prove that it knows the password");
-            case OTHER -> refused("3D000", "this database is not for SQL over HTTP");
+            case OTHER -> refused("3D000", "this database does not accept SQL over HTTP");
         };
     }
 

@@ -31,7 +31,7 @@ record Failure(Map<String, String> error, Optional<SqlOutcome> refusal) {
                     + " together as \"queries\".");
 
     static final Failure NO_MEMORY = own(
-                    "53200", "the server has no memory for this result now", "Try again in a moment.")
+                    "53200", "the server has no memory free for this result", "Try again in a moment.")
             .refusedAs(SqlOutcome.Limited.NO_MEMORY);
 
     static Failure tooLarge(SqlSettings settings) {

@@ -265,7 +265,7 @@ class MeterRowsTest {
         get(catalog.usage().choose(Plan.TRIAL));
         Tenant acme = get(catalog.tenants().create("acme")).tenant();
         assertEquals(
-                "the plan trial has room for 1 tenant: delete one that you do not need, or choose the plan standard_payg",
+                "the plan trial allows 1 tenant: delete one that you do not need, or choose the plan standard_payg",
                 refused(catalog.tenants().create("other")));
         DatabaseSpec one = database(acme, "one");
         database(acme, "two");

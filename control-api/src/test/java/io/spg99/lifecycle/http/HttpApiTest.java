@@ -194,7 +194,8 @@ class HttpApiTest {
         Answer described = get(tenant + "/dbs/app");
         assertEquals(made.json(), described.json());
         String fields = "id, name, tenant, size, state, timeline_id, generation, worker_id, created_at, last_used_at,"
-                + " active_connections, current_scale, target_scale, current_profile, target_profile, candidate_profile,"
+                + " active_connections, current_scale, target_scale, current_profile,"
+                + " target_profile, candidate_profile,"
                 + " scale_state, freeze_new_checkouts, scale_failure_reason, idle_timeout, autoscale, min_profile,"
                 + " max_profile, last_error, storage_bytes, wal_lsn, snapshot_lsn";
         JsonNode schema = Json.MAPPER.readTree(SystemRoutes.openApi()).at("/components/schemas/Database/properties");
@@ -342,7 +343,7 @@ class HttpApiTest {
                 Map.entry("{}", "\"name\" is missing"),
                 Map.entry("{\"name\":null}", "\"name\" is missing"),
                 Map.entry("{\"name\":5}", "must be a string"),
-                Map.entry("{\"name\":\"1a\"}", "a name begins with"),
+                Map.entry("{\"name\":\"1a\"}", "a name starts with"),
                 Map.entry("{\"name\":\"" + "a".repeat(64) + "\"}", "at most 63 bytes"),
                 Map.entry("{\"name\":\"a\",\"nmae\":1}", "unknown field \"nmae\""),
                 Map.entry("{\"name\":\"a\",\"name\":\"b\"}", "each field once"),

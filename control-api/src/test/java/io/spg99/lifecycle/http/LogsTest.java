@@ -139,7 +139,7 @@ class LogsTest {
         for (int i = 0; i <= 2000; i++) {
             last = followed.next().path("message").asText();
         }
-        assertEquals("500 more lines came than are kept", last);
+        assertEquals("500 log lines were dropped because too many arrived", last);
         log(id, line(2, "afterwards"));
         assertEquals("afterwards", followed.next().path("message").asText());
     }

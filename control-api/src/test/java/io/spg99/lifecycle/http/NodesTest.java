@@ -81,7 +81,7 @@ class NodesTest {
         TestApi.Answer first = join(token, "gateway");
         assertEquals(201, first.status(), first.body());
         assertEquals("request", first.json().at("/certificates/spg99-member").asText());
-        assertRefused("was used at", join(token, "gateway"));
+        assertRefused("was already used at", join(token, "gateway"));
     }
 
     @Test
@@ -107,7 +107,7 @@ class NodesTest {
     @Test
     void givenATokenForSomeRoles_whenUsedForOthers_thenRefused() {
         String token = token("{\"roles\":[\"safekeeper\"]}");
-        assertRefused("no other roles than safekeeper", join(token, "gateway"));
+        assertRefused("allows only the roles safekeeper", join(token, "gateway"));
         assertEquals(201, join(token, "safekeeper").status());
     }
 
@@ -118,8 +118,8 @@ class NodesTest {
                 .add("old", new NodeTokens.Terms(Set.of(), Instant.now().minusSeconds(1)))
                 .toCompletableFuture()
                 .join();
-        assertRefused("was valid until", join("old", "gateway"));
-        assertRefused("knows no such token", join("never made", "gateway"));
+        assertRefused("expired at", join("old", "gateway"));
+        assertRefused("token is unknown", join("never made", "gateway"));
     }
 
     /** Those that a control node gets; this API has no TLS. */
@@ -127,7 +127,7 @@ class NodesTest {
     void thePlatformsKeysDoNotTravelInTheOpen() {
         TestApi.Answer answer = join(token("{}"), "control");
         assertEquals(409, answer.status(), answer.body());
-        assertTrue(answer.text("message").contains("not encrypted"), answer.body());
+        assertTrue(answer.text("message").contains("does not use TLS"), answer.body());
     }
 
     @Test

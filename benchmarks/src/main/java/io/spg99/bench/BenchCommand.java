@@ -9,6 +9,7 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 bench}. */
 @Command(
         name = "bench",
+        footer = "spg99 bench cold-start",
         description = "Measures SPG99 beside the alternative, interleaved in one run, and prints the ratio.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "BENCHMARK",

@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "catalog",
+        footer = "spg99 bench catalog --seconds 30",
         description = "A platform with many sleeping databases beside one with few: memory, processor time, answers.",
         mixinStandardHelpOptions = true)
 final class CatalogBench extends Benchmark {

@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
 /** What idle clients with TLS cost the Gateway's process: its resident memory empty, with all logged in, and after each has run a query. */
 @Command(
         name = "clients",
+        footer = "spg99 bench clients --clients 1000",
         description = "Memory of the Gateway with many idle TLS clients.",
         mixinStandardHelpOptions = true)
 final class ClientsBench extends Benchmark {

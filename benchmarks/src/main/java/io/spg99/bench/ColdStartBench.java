@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "cold-start",
+        footer = "spg99 bench cold-start --rounds 50",
         description = "Time from connect on a stopped database to the first row, beside a local start of PostgreSQL.",
         mixinStandardHelpOptions = true)
 final class ColdStartBench extends Benchmark {
@@ -62,17 +63,16 @@ final class ColdStartBench extends Benchmark {
     @Option(
             names = "--warm-up",
             defaultValue = "60",
-            description =
-                    "Rounds before that, not counted (default: ${DEFAULT-VALUE}): in its first wakes a platform's JVM still"
-                            + " compiles, and so does the driver's.")
+            description = "Rounds before that, not counted (default: ${DEFAULT-VALUE}):"
+                    + " in its first wakes a platform's JVM still" + " compiles, and so does the driver's.")
     private int warmUp;
 
     @Option(
             names = "--pause",
             defaultValue = "1000",
-            description =
-                    "Milliseconds between the snapshot of the last stop and a measured wake (default: ${DEFAULT-VALUE}): a"
-                            + " database sleeps for a while before it is woken, and the disk gets done with what was written.")
+            description = "Milliseconds between the snapshot of the last stop and a measured"
+                    + " wake (default: ${DEFAULT-VALUE}): a" + " database sleeps for a while before it is woken,"
+                    + " and the disk gets done with what was written.")
     private int pauseMillis;
 
     @Override

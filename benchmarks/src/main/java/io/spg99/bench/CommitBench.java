@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "commit",
+        footer = "spg99 bench commit --rounds 3 --seconds 4",
         description = "Throughput and latency of pgbench TPC-B, beside stock PostgreSQL alone and with three standbys.",
         mixinStandardHelpOptions = true)
 final class CommitBench extends Benchmark {
@@ -77,8 +78,8 @@ final class CommitBench extends Benchmark {
     @Option(
             names = "--warm-up",
             defaultValue = "30",
-            description =
-                    "Seconds of a first run through the Gateway, in which the JVM compiles (default: ${DEFAULT-VALUE}).")
+            description = "Seconds of a first run through the Gateway,"
+                    + " in which the JVM compiles (default: ${DEFAULT-VALUE}).")
     private int warmUp;
 
     @Override

@@ -23,6 +23,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "console",
+        footer = "spg99 bench console --databases 1000",
         description =
                 "The Console with many databases: the list's answers, what open pages cost, when a browser shows it.",
         mixinStandardHelpOptions = true)

@@ -27,6 +27,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "crash",
+        footer = "spg99 bench crash --rounds 5",
         description = "Time from the crash of a busy writer to the first new commit through the Gateway.",
         mixinStandardHelpOptions = true)
 final class CrashBench extends Benchmark {

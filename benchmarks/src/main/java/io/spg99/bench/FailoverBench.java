@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "failover",
+        footer = "spg99 bench failover --rounds 3",
         description = "Time from the loss of a writer's machine to the next commit, by kind of loss. Needs root.",
         mixinStandardHelpOptions = true)
 final class FailoverBench extends Benchmark {

@@ -27,6 +27,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "gateway",
+        footer = "spg99 bench gateway --rounds 1",
         description = "Throughput, latency and CPU time of the Gateway, beside PgBouncer and a direct connection.",
         mixinStandardHelpOptions = true)
 final class GatewayBench extends Benchmark {
@@ -172,7 +173,8 @@ final class GatewayBench extends Benchmark {
 
     private void measure(List<Peer> peers) throws IOException {
         System.out.printf(
-                "medians of %d rounds of %d s; %d server connections; CPU of the pooler's process from the first to the last transaction%n",
+                "medians of %d rounds of %d s; %d server connections;"
+                        + " CPU of the pooler's process from the first to the last transaction%n",
                 rounds, seconds, SERVER_CONNECTIONS);
         for (Mode mode : modes) {
             run(peers.getLast(), mode, tls.contains("on"), clients.getFirst(), warmUp);

@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "handoff",
+        footer = "spg99 bench handoff --handoffs 8 --seconds 5",
         description = "The pause that clients see when the profile changes, beside that of a stop and a start.",
         mixinStandardHelpOptions = true)
 final class HandoffBench extends Benchmark {
@@ -209,7 +210,8 @@ final class HandoffBench extends Benchmark {
             double[] sorted =
                     ratios.stream().mapToDouble(Double::doubleValue).sorted().toArray();
             System.out.printf(
-                    "transactions in the 10 s after a switch, over those before at the same profile: median %.2f, least %.2f%n",
+                    "transactions in the 10 s after a switch,"
+                            + " over those before at the same profile: median %.2f, least %.2f%n",
                     CommitBench.median(sorted), sorted[0]);
         }
     }

@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
 /** What awake databases cost that nobody uses, beside as many idle stock PostgreSQL servers with the same settings, at the same time. */
 @Command(
         name = "idle",
+        footer = "spg99 bench idle --databases 20",
         description = "Processor time and memory of awake databases that nobody uses, beside idle stock servers.",
         mixinStandardHelpOptions = true)
 final class IdleBench extends Benchmark {

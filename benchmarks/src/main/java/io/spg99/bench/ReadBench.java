@@ -36,6 +36,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "read",
+        footer = "spg99 bench read --rounds 3",
         description = "Cold scans and point reads through the cache, and select-only beside stock PostgreSQL.",
         mixinStandardHelpOptions = true)
 final class ReadBench extends Benchmark {
@@ -156,7 +157,8 @@ final class ReadBench extends Benchmark {
             double cold = mb / timeOf(statement);
             double local = mb / timeOf(statement);
             System.out.printf(
-                    "sequential scan of %.0f MB: straight from the store %.0f MB/s, cold %.0f MB/s (%.2f), local %.0f MB/s%n",
+                    "sequential scan of %.0f MB: straight from the store %.0f MB/s,"
+                            + " cold %.0f MB/s (%.2f), local %.0f MB/s%n",
                     mb, straight, cold, cold / straight, local);
         }
     }

@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "redo",
+        footer = "spg99 bench redo --rounds 1",
         description = "Throughput of a writer with and without the Pageserver, and how far that lags.",
         mixinStandardHelpOptions = true)
 final class RedoBench extends Benchmark {
@@ -73,7 +74,8 @@ final class RedoBench extends Benchmark {
         }
         Arrays.sort(ratios);
         System.out.printf(
-                "%d clients, scale %d, %d rounds of %d s: median ratio %.3f, largest lag at the end of a round %.1f MB%n",
+                "%d clients, scale %d, %d rounds of %d s: median ratio %.3f,"
+                        + " largest lag at the end of a round %.1f MB%n",
                 load.clients(),
                 load.scale(),
                 rounds,

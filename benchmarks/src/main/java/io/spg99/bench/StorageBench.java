@@ -29,8 +29,9 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "storage",
-        description =
-                "Size of what object storage holds of a database after random updates, beside its live data compressed.",
+        footer = "spg99 bench storage --megabytes 100",
+        description = "Size of what object storage holds of a database after random"
+                + " updates, beside its live data compressed.",
         mixinStandardHelpOptions = true)
 final class StorageBench extends Benchmark {
 
@@ -142,7 +143,8 @@ final class StorageBench extends Benchmark {
         Manifest newest = store.newest().orElseThrow();
         long live = compressed(store, newest, objects);
         System.out.printf(
-                "%s: %.1f MB in all but WAL, %.1f MB of WAL, %.1f MB of live data compressed (%.1f MB), %d layers, ratio %.2f%n",
+                "%s: %.1f MB in all but WAL, %.1f MB of WAL,"
+                        + " %.1f MB of live data compressed (%.1f MB), %d layers, ratio %.2f%n",
                 when,
                 megabytes(rest),
                 megabytes(wal),

@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "storm",
+        footer = "spg99 bench storm --rounds 2",
         description = "Many sleeping databases woken at once, beside starts of stock PostgreSQL servers.",
         mixinStandardHelpOptions = true)
 final class StormBench extends Benchmark {

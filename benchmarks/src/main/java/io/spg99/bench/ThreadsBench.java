@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "threads",
+        footer = "spg99 bench threads --share 10 --rounds 2",
         description = "Throughput of one database by the number of slow processors that the Gateway has.",
         mixinStandardHelpOptions = true)
 final class ThreadsBench extends Benchmark {

@@ -1,7 +1,6 @@
 package io.spg99.tests;
 
 import io.spg99.cluster.cli.Main;
-import io.spg99.cluster.cli.Subcommand;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.URL;
@@ -13,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -36,9 +34,7 @@ final class KnownCommands {
 
     static KnownCommands load(Path root) throws IOException, ReflectiveOperationException {
         KnownCommands known = new KnownCommands();
-        CommandLine platform = new CommandLine(Main.class);
-        ServiceLoader.load(Subcommand.class).forEach(platform::addSubcommand);
-        known.addPlatform(TOP, platform);
+        known.addPlatform(TOP, Main.commandLine());
         known.addClient(root.resolve("client/target/classes"));
         return known;
     }

@@ -9,7 +9,8 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 verify}. */
 @Command(
         name = "verify",
-        description = "Looks for orders of events that break a rule.",
+        footer = "spg99 verify wal",
+        description = "Check a protocol in a simulation, with many orders of events and failures.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "WHAT",
         subcommands = {VerifyWal.class})

@@ -10,6 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 verify wal}: exit code 0 if every seed kept the rules, 1 with the first that did not. */
 @Command(
         name = "wal",
+        footer = {"spg99 verify wal --seeds 1000", "spg99 verify wal --from 1287 --seeds 1 --trace"},
         description =
                 "Simulates Safekeepers, writers and owners under the WAL rules W1 to W6, one seed after the other.",
         mixinStandardHelpOptions = true,

@@ -11,7 +11,8 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 config check FILE}. */
 @Command(
         name = "config",
-        description = "Looks at the file of a node.",
+        description = "Work with the settings file of a node.",
+        footer = "spg99 config check node.conf",
         synopsisSubcommandLabel = "check FILE",
         mixinStandardHelpOptions = true)
 final class ConfigCommand {
@@ -21,12 +22,14 @@ final class ConfigCommand {
 
     @Command(
             name = "check",
-            description = "Says what 'spg99 node --config FILE' would run here, or which line of the file is wrong.",
+            description = "Check a node's settings file. Print what it would run, or the line that is invalid.",
+            footer = "spg99 config check node.conf",
             mixinStandardHelpOptions = true)
-    void check(@Parameters(paramLabel = "FILE", description = "As for --config.") Path file) {
+    void check(
+            @Parameters(paramLabel = "FILE", description = "The file, as for 'spg99 node --config FILE'.") Path file) {
         String node = ClusterNode.describe(file);
         if (spec != null) {
-            spec.commandLine().getOut().println("%s is right. It makes this machine %s".formatted(file, node));
+            spec.commandLine().getOut().println("%s is valid. It makes this machine %s".formatted(file, node));
         }
     }
 }

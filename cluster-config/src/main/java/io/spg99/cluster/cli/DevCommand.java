@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 dev}. */
 @Command(
         name = "dev",
-        description = "Runs the whole platform in one process on local directories, on the loopback address only.",
+        description = "Run the whole platform in one process on local directories, on the loopback address only.",
+        footer = {"spg99 dev", "spg99 dev --data trial --gateway-port 5433 --idle-timeout 30s"},
         mixinStandardHelpOptions = true,
         sortOptions = false)
 final class DevCommand implements Callable<Integer> {
@@ -31,68 +32,68 @@ final class DevCommand implements Callable<Integer> {
             names = "--data",
             paramLabel = "DIR",
             defaultValue = ".spg99",
-            description = "Where everything is kept (default: ${DEFAULT-VALUE}).")
+            description = "The data directory (default: ${DEFAULT-VALUE}).")
     private Path data;
 
     @Option(
             names = "--http-port",
             paramLabel = "N",
             defaultValue = "8080",
-            description = "HTTP API v2 and metrics (default: ${DEFAULT-VALUE}).")
+            description = "The port of the HTTP API, the Console and metrics (default: ${DEFAULT-VALUE}).")
     private int httpPort;
 
     @Option(
             names = "--gateway-port",
             paramLabel = "N",
             defaultValue = "6432",
-            description = "The Gateway, for psql and drivers (default: ${DEFAULT-VALUE}).")
+            description = "The port of the Gateway, for psql and drivers (default: ${DEFAULT-VALUE}).")
     private int gatewayPort;
 
     @Option(
             names = "--idle-timeout",
             paramLabel = "T",
             defaultValue = "5m",
-            description =
-                    "When an unused database stops, if it is made without a timeout of its own, and the demo database:"
-                            + " 30s, 5m, 1h, never (default: ${DEFAULT-VALUE}).")
+            description = "The idle timeout of the demo database, and the default for new databases:"
+                    + " 30s, 5m, 1h, never (default: ${DEFAULT-VALUE}).")
     private String idleTimeout;
 
     @Option(
             names = "--safekeepers",
             paramLabel = "inside|external",
             defaultValue = "inside",
-            description = "external: the three Safekeepers are processes of their own; how to start them is printed"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description = "With external, you start the three Safekeepers as separate"
+                    + " processes, with commands that dev prints" + " (default: ${DEFAULT-VALUE}).")
     private DevPlatform.Safekeepers safekeepers;
 
     @Option(
             names = "--cluster-port",
             paramLabel = "N",
-            description = "Where nodes join (default: 17355 with external Safekeepers, else any).")
+            description = "The port at which other nodes join (default:"
+                    + " 17355 with external Safekeepers, otherwise any free port).")
     private @Nullable Integer clusterPort;
 
     @Option(
             names = "--train",
             paramLabel = "ROUNDS",
             hidden = true,
-            description = "Stop and wake the demo database some times, then end: the launcher's way to record classes.")
+            description = "Stop and wake the demo database this often, then exit."
+                    + " The launcher uses it to record loaded classes.")
     private int train;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Settings that replace defaults; all of them are in docs/reference/settings.md.")
+            description = "A settings file. docs/reference/settings.md lists the settings.")
     private @Nullable Path config;
 
     @Option(
             names = "--postgres-home",
             paramLabel = "DIR",
-            description =
-                    "Run databases with the PostgreSQL 17 that is installed there, and with its extensions, such as"
-                            + " pgvector (default: SPG99_POSTGRES_HOME, else the bundled PostgreSQL).")
+            description = "Run databases with the PostgreSQL 17 installed in DIR, and with its extensions, such as"
+                    + " pgvector (default: SPG99_POSTGRES_HOME, else the bundled PostgreSQL).")
     private @Nullable Path postgresHome;
 
-    @Option(names = "--reset", description = "Forget everything in DIR first.")
+    @Option(names = "--reset", description = "Delete all data in the data directory first.")
     private boolean reset;
 
     @Spec
@@ -106,13 +107,13 @@ final class DevCommand implements Callable<Integer> {
                 this::say);
         AtomicBoolean stopping = new AtomicBoolean();
         while (serve(platform, stopping)) {
-            say("The cluster has gone on without this node, as when the machine has slept. Starting again …");
+            say("The cluster has removed this node, for example after the machine slept. Starting again …");
             platform = platform.startAgain(this::say);
         }
         return 0;
     }
 
-    /** @return true if the cluster has excluded this node; false after an orderly stop */
+    /** @return true if the cluster has removed this node; false after a clean shutdown */
     private boolean serve(DevPlatform platform, AtomicBoolean stopping) throws IOException {
         platform.stopAtJvmShutdown(() -> stopping.set(true));
         try {

@@ -13,13 +13,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code ./spg99 join}. The token never comes as an argument: those are seen by everybody on the machine. */
+/** {@code ./spg99 join}. The token is never an argument, because all users of the machine can see arguments. */
 @Command(
         name = "join",
         description = {
-            "Makes this machine a node of a platform, once, before 'spg99 node' runs here.",
-            "The token, which 'spg99 token create' prints on a control node, is asked for or read from standard input."
+            "Join this machine to a cluster. Run it once, before 'spg99 node'.",
+            "It prompts for a token from 'spg99 token create', or reads it from standard input."
         },
+        footer = "spg99 join --config node.conf --token-file token.txt",
         mixinStandardHelpOptions = true,
         sortOptions = false)
 final class JoinCommand implements Callable<Integer> {
@@ -28,7 +29,7 @@ final class JoinCommand implements Callable<Integer> {
             names = "--config",
             paramLabel = "FILE",
             required = true,
-            description = "What the node is, as for 'spg99 node'.")
+            description = "The node's settings file, as for 'spg99 node'.")
     private Path config = Path.of("");
 
     @Option(names = "--token-file", paramLabel = "FILE", description = "Read the token from a file.")
@@ -47,7 +48,7 @@ final class JoinCommand implements Callable<Integer> {
         if (tokenFile != null) {
             return word(TextFile.read("--token-file", tokenFile));
         }
-        // There is none if input or output is no terminal: the launcher sees to that.
+        // With the launcher's JVM options, there is no console unless input and output are a terminal.
         Optional<Console> terminal = Optional.ofNullable(System.console());
         if (terminal.isPresent()) {
             char[] typed = terminal.get().readPassword("Token: ");

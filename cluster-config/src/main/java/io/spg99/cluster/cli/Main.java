@@ -2,37 +2,47 @@ package io.spg99.cluster.cli;
 
 import io.spg99.cluster.input.UserError;
 import io.spg99.compute.log.ShownText;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.ServiceLoader;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code ./spg99}: exit code 0 when all went well, 1 when the user must change something, 2 for a wrong call. */
+/** {@code ./spg99}: the server program. It exits with 0 on success, 1 on failure, and 2 for an invalid call. */
 @Command(
         name = "spg99",
         description = "Serverless PostgreSQL on stock PostgreSQL 17.",
         mixinStandardHelpOptions = true,
         versionProvider = Version.class,
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {
-            DevCommand.class,
-            NodeCommand.class,
-            JoinCommand.class,
-            ConfigCommand.class,
-            CommandLine.HelpCommand.class
-        },
-        footer = {"", "Run 'spg99 COMMAND --help' for a command's options."})
+        subcommands = {DevCommand.class, NodeCommand.class, JoinCommand.class, ConfigCommand.class},
+        footer = "spg99 dev")
 public final class Main {
 
     private Main() {}
 
     public static void main(String[] arguments) {
         Thread.currentThread().setUncaughtExceptionHandler(Main::end);
+        List<String> words = new ArrayList<>(List.of(arguments));
+        if (!words.isEmpty() && words.getFirst().equals("help")) {
+            words.removeFirst();
+            words.add("--help");
+        }
+        System.exit(commandLine().execute(words.toArray(String[]::new)));
+    }
+
+    /** Returns all commands of the server program, including those that other jars on the class path provide. */
+    public static CommandLine commandLine() {
         CommandLine commandLine = new CommandLine(new Main());
         for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {
             commandLine.addSubcommand(subcommand);
         }
+        formatExamples(commandLine);
+        commandLine.setParameterExceptionHandler(new InvalidCalls());
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> {
             if (failure instanceof UserError) {
                 command.getErr().println("spg99: " + printable(failure.getMessage()));
@@ -43,10 +53,21 @@ public final class Main {
         });
         commandLine.setUsageHelpAutoWidth(true);
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
-        System.exit(commandLine.execute(arguments));
+        return commandLine;
     }
 
-    /** After an Error, such as of a damaged jar, the threads of a platform that is half started would keep the process alive for ever. */
+    /** A command's footer lists its examples. Without one, the example is the command with its defaults. */
+    private static void formatExamples(CommandLine command) {
+        CommandSpec spec = command.getCommandSpec();
+        String[] footer = spec.usageMessage().footer();
+        Stream<String> examples = footer.length == 0 ? Stream.of(spec.qualifiedName()) : Stream.of(footer);
+        spec.usageMessage()
+                .footerHeading("%nExamples:%n")
+                .footer(examples.map(example -> "  " + example).toArray(String[]::new));
+        command.getSubcommands().values().forEach(Main::formatExamples);
+    }
+
+    /** After an Error, such as from a damaged jar, the threads of a half-started platform would keep the JVM alive. */
     private static void end(Thread main, Throwable error) {
         try {
             report(error.toString(), error);
@@ -60,13 +81,13 @@ public final class Main {
         LoggerFactory.getLogger(Main.class).error("command failed", failure);
     }
 
-    /** Messages repeat parts of files and of other machines' answers, which must not command the terminal. */
+    /** Messages quote files and other machines' answers, so control characters are removed. */
     private static String printable(@Nullable String message) {
         return ShownText.harmless(String.valueOf(message));
     }
 
     private static String logHint() {
         String directory = System.getProperty("spg99.log.dir");
-        return directory == null ? "" : "; more in " + directory + "/spg99.log";
+        return directory == null ? "" : "; details are in " + directory + "/spg99.log";
     }
 }

@@ -37,11 +37,13 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "node",
         description = {
-            "Runs one node of a cluster. 'spg99 node --config FILE', without other options, takes all settings from the file; see docs/operations/cluster.md.",
-            "With --roles it is a part of a platform on this machine: a Safekeeper of one that runs as 'spg99 dev --safekeepers",
-            "external', which prints the commands to use; or a node to which writers of 'spg99 dev --cluster-port N' move when",
-            "their profile changes."
+            "Run one node of a cluster. With --config FILE alone,"
+                    + " all settings come from the file; see docs/operations/cluster.md.",
+            "With --roles, run a part of a 'spg99 dev' platform on this machine instead: a Safekeeper for"
+                    + " 'spg99 dev --safekeepers external', or a node that takes over writers from 'spg99 dev"
+                    + " --cluster-port N' when their profile changes."
         },
+        footer = "spg99 node --config node.conf",
         mixinStandardHelpOptions = true,
         sortOptions = false)
 final class NodeCommand implements Callable<Integer> {
@@ -52,8 +54,8 @@ final class NodeCommand implements Callable<Integer> {
             names = "--roles",
             paramLabel = "ROLE",
             split = ",",
-            description =
-                    "The node's role: safekeeper or generation. For other roles, set spg99.node.roles in the file of --config, and omit --roles.")
+            description = "The node's role: safekeeper or generation. For other roles,"
+                    + " set spg99.node.roles in the file of --config, and omit --roles.")
     private List<String> roles = List.of();
 
     @Option(
@@ -65,60 +67,60 @@ final class NodeCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Its own directory, for WAL or PostgreSQL's files, and logs; made if it is not there.")
+            description = "The node's directory, for WAL or PostgreSQL's files, and logs. It is created if missing.")
     private Path data = Path.of("");
 
     @Option(
             names = "--pki",
             paramLabel = "DIR",
-            description = "The platform's certificate authority: the directory pki in the data directory of dev.")
+            description = "The platform's CA: the subdirectory 'pki' of the data directory of 'spg99 dev'.")
     private Path pki = Path.of("");
 
     @Option(
             names = "--objects",
             paramLabel = "DIR",
-            description = "For generations: the object storage of dev (default: the directory objects beside --pki).")
+            description =
+                    "For the role generation: the object storage of 'spg99 dev' (default: 'objects' beside --pki).")
     private @Nullable Path objects;
 
     @Option(
             names = "--seeds",
             paramLabel = "HOST:PORT",
             split = ",",
-            description = "Members of the cluster to join; waits until one answers.")
+            description = "Members of the cluster to join. The node waits until one answers.")
     private List<String> seeds = List.of();
 
     @Option(
             names = "--host",
             paramLabel = "ADDRESS",
             defaultValue = "127.0.0.1",
-            description =
-                    "Address it listens on and is reached at, of the loopback interface (default: ${DEFAULT-VALUE}).")
+            description = "The loopback address that the node listens on (default: ${DEFAULT-VALUE}).")
     private String host = "";
 
     @Option(
             names = "--port",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Its port in the cluster, 0 for any (default: ${DEFAULT-VALUE}).")
+            description = "The port for cluster messages, 0 for any (default: ${DEFAULT-VALUE}).")
     private int port;
 
     @Option(
             names = "--wal-port",
             paramLabel = "N",
             defaultValue = "0",
-            description =
-                    "Where it serves WAL to computes and other Safekeepers, 0 for any (default: ${DEFAULT-VALUE}).")
+            description = "The port that serves WAL to computes and other Safekeepers,"
+                    + " 0 for any (default: ${DEFAULT-VALUE}).")
     private int walPort;
 
     @Option(
             names = "--tcp-only",
-            description = "Reaches computes and other Safekeepers by TCP even if it finds their Unix sockets.")
+            description = "Connect to computes and other Safekeepers by TCP, even if they have Unix sockets.")
     private boolean tcpOnly;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Settings that replace defaults; all of them are in docs/reference/settings.md.")
+            description = "A settings file. docs/reference/settings.md lists the settings.")
     private @Nullable Path config;
 
     @Spec
@@ -134,9 +136,9 @@ final class NodeCommand implements Callable<Integer> {
         Role role = checkedRole();
         checkMember();
         if (!Files.isRegularFile(pki.resolve("ca.crt"))) {
-            throw new UserError(
-                    "%s holds no certificate authority: name the directory pki in the data directory of dev with --pki DIR, after dev has been started"
-                            .formatted(pki.toAbsolutePath().normalize()));
+            throw new UserError(("%s holds no certificate authority: start 'spg99 dev' first,"
+                            + " and set --pki DIR to the subdirectory 'pki' of its data directory")
+                    .formatted(pki.toAbsolutePath().normalize()));
         }
         MemberSettings member = new MemberSettings(
                 Set.of(role), host, port, seeds, config == null ? ConfigFactory.empty() : SettingsFile.read(config));
@@ -165,9 +167,7 @@ final class NodeCommand implements Callable<Integer> {
                 .toList();
         if (spec != null && !missing.isEmpty()) {
             throw new ParameterException(
-                    spec.commandLine(),
-                    "Missing: " + String.join(", ", missing)
-                            + ". Or name a file that says all, and nothing else: --config FILE");
+                    spec.commandLine(), "give --config FILE alone, or add " + String.join(", ", missing));
         }
     }
 
@@ -201,8 +201,9 @@ final class NodeCommand implements Callable<Integer> {
         return Stream.of(Role.SAFEKEEPER, Role.GENERATION)
                 .filter(role -> roles.equals(List.of(role.word())))
                 .findFirst()
-                .orElseThrow(() -> new UserError(
-                        "--roles %s: must be either safekeeper or generation; for other roles, set spg99.node.roles in a file and run 'spg99 node --config FILE'"
+                .orElseThrow(
+                        () -> new UserError(("--roles %s: must be either safekeeper or generation; for other roles,"
+                                        + " set spg99.node.roles in a file and run 'spg99 node --config FILE'")
                                 .formatted(String.join(",", roles))));
     }
 
@@ -217,7 +218,7 @@ final class NodeCommand implements Callable<Integer> {
     private void checkMember() {
         if (!isLoopback(host)) {
             throw new UserError(
-                    "--host %s: must be a loopback address, as the cluster's own traffic is not encrypted yet"
+                    "--host %s: must be a loopback address, because with --roles the cluster's traffic is not encrypted"
                             .formatted(host));
         }
         for (String seed : seeds) {

@@ -25,7 +25,7 @@ final class ConsoleLink {
         try (HttpClient http = HttpClient.newHttpClient()) {
             HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
             if (response.statusCode() != CREATED) {
-                throw new IOException("no link to the Console: status=" + response.statusCode());
+                throw new IOException("cannot create a login link for the Console: status=" + response.statusCode());
             }
             return url
                     + new ObjectMapper().readTree(response.body()).path("path").asText();

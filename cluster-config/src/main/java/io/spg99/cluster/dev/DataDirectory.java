@@ -226,9 +226,9 @@ public final class DataDirectory implements AutoCloseable {
                     && !(shared && path.endsWith("objects"))
                     && !(restored && OURS.contains(path.getFileName().toString()))
                     && !isEmptyPart(path)) {
-                throw new UserError(
-                        "%s holds files that are not SPG99's: choose an empty or new directory with --data DIR"
-                                .formatted(root));
+                throw new UserError(("%s contains files that do not belong to SPG99:"
+                                + " choose an empty or new directory with --data DIR")
+                        .formatted(root));
             }
         }
     }
@@ -261,9 +261,9 @@ public final class DataDirectory implements AutoCloseable {
             JsonNode json = JSON.readTree(file.toFile());
             int format = json.path("format").asInt();
             if (format != FORMAT) {
-                throw new UserError(
-                        "%s was made by another version of SPG99 (format %d, this one is %d): use that version, or start anew with --reset"
-                                .formatted(root, format, FORMAT));
+                throw new UserError(("%s was created by another version of SPG99 (format %d, this one is %d):"
+                                + " use that version, or delete all data with --reset")
+                        .formatted(root, format, FORMAT));
             }
             return json.path("instance").asText();
         }

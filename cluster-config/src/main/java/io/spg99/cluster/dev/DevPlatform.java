@@ -163,7 +163,7 @@ public final class DevPlatform {
             try (ExecutorService steps = Executors.newVirtualThreadPerTaskExecutor()) {
                 CompletableFuture<PostgresBinaries> binaries = Blocking.run(steps, () -> {
                     if (!postgres.resolve("binaries").toFile().isDirectory()) {
-                        progress.accept("Unpacking PostgreSQL and making the first cluster (first start only) …");
+                        progress.accept("Unpacking PostgreSQL and creating the base image (first start only) …");
                     }
                     warnIfPostgresHomeIsGone();
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
@@ -183,7 +183,7 @@ public final class DevPlatform {
                         new NodeSettings.Secrets(masterKey, apiKey, SystemTimeline.id(masterKey)));
                 Node node = Node.start(
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
-                log.info("dev platform runs: data={} instance={}", directory.root(), directory.instance());
+                log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
                 return new DevPlatform(options, directory, node, pki, apiKey);
             }
         }
@@ -192,23 +192,18 @@ public final class DevPlatform {
         private void warnIfPostgresHomeIsGone() throws IOException {
             String home = SettingsFile.withDefaults(options.settings()).getString(SettingsFile.POSTGRES_HOME);
             if (home.isEmpty() && InstalledPostgres.forget(postgres.resolve("binaries"))) {
-                progress.accept(
-                        "Warning: the last start used an installed PostgreSQL, and this one uses the bundled one."
-                                + " Statements that need the former's extensions or lz4 fail until you start with"
-                                + " --postgres-home again.");
+                progress.accept("Warning: the last start used an installed PostgreSQL, and this one uses the"
+                        + " bundled one. Statements that need the installed one's extensions or lz4 fail"
+                        + " until you start with --postgres-home again.");
             }
         }
 
         private String howToStartSafekeepers() {
             String commands = SafekeeperId.ALL.stream()
-                    .map(id ->
-                            "  ./spg99 node --roles safekeeper --safekeeper-id %s --data \"%s\" --pki \"%s\" --seeds %s:%d"
-                                    .formatted(
-                                            id,
-                                            directory.safekeeper(id.value()),
-                                            directory.pki(),
-                                            HOST,
-                                            options.clusterPort()))
+                    .map(id -> ("  ./spg99 node --roles safekeeper --safekeeper-id %s --data"
+                                    + " \"%s\" --pki \"%s\" --seeds %s:%d")
+                            .formatted(
+                                    id, directory.safekeeper(id.value()), directory.pki(), HOST, options.clusterPort()))
                     .collect(Collectors.joining("\n"));
             return "To start them, each in a terminal of its own:\n\n" + commands + "\n";
         }
@@ -295,7 +290,7 @@ public final class DevPlatform {
                   Gateway  %s:%s   (CA: %s)
                   Demo     %s
 
-                Ctrl-C stops everything in order.""".formatted(
+                Ctrl-C shuts everything down cleanly.""".formatted(
                         directory.root(),
                         access.get("api_url"),
                         consoleLink,
@@ -304,7 +299,7 @@ public final class DevPlatform {
                         access.get("gateway_ca"),
                         access.get("connect") instanceof Map<?, ?> connect
                                 ? howToConnect(connect)
-                                : "was deleted; --reset brings it back, and forgets everything else");
+                                : "was deleted; --reset creates it again, but deletes all other data");
     }
 
     /** The URI for psql is what node-postgres and Go's drivers take as well. */

@@ -41,8 +41,9 @@ public final class Ports {
             socket.bind(new InetSocketAddress(host, port == 0 ? FreePort.on(InetAddress.getByName(host)) : port));
             return socket.getLocalPort();
         } catch (IOException | IllegalArgumentException e) {
-            throw new UserError("port %d is in use or not allowed: stop what uses it, or choose another with %s N"
-                    .formatted(port, option));
+            throw new UserError(
+                    "port %d is in use or not allowed: stop the program that uses it, or choose another with %s N"
+                            .formatted(port, option));
         }
     }
 }

@@ -54,11 +54,11 @@ final class JournalRetry {
 
     private static <T> CompletionStage<T> whileWaiting(Throwable reason, Supplier<CompletionStage<T>> work) {
         if (WAITING.getAndIncrement() == 0) {
-            LOG.warn("the journal is away, what is to be written or read waits for it: reason={}", reason.toString());
+            LOG.warn("the journal is unavailable, so its reads and writes wait: reason={}", reason.toString());
         }
         return work.get().whenComplete((done, failure) -> {
             if (WAITING.decrementAndGet() == 0) {
-                LOG.info("the journal is back");
+                LOG.info("the journal is available again");
             }
         });
     }

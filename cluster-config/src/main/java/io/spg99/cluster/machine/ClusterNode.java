@@ -48,7 +48,7 @@ public final class ClusterNode {
     private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
 
     private static final String HOW_TO_JOIN =
-            "make a token on a control node with 'spg99 token create', and give it to 'spg99 join' here";
+            "create a token on a control node with 'spg99 token create', and give it to 'spg99 join' here";
 
     /** For what is left of a node that the cluster has excluded. */
     private static final Duration END_LIMIT = Duration.ofSeconds(20);
@@ -135,7 +135,7 @@ public final class ClusterNode {
             awaitEnd(node.ended());
             if (!stopping.get()) {
                 Duration wait = backoff.after(Duration.ofNanos(System.nanoTime() - since));
-                waits("The cluster has gone on without this node, as when its network was away. Starting again %s"
+                waits("The cluster has removed this node, for example after a network outage. Starting again %s"
                         .formatted(wait.isZero() ? "…" : "in " + wait.toSeconds() + " s …"));
                 node.stopAllButGateway(Deadline.in(STOP_LIMIT));
                 rest(wait);
@@ -184,7 +184,7 @@ public final class ClusterNode {
     }
 
     private void endProcess(Throwable why) {
-        log.error("what is left of this node does not end: the process does, with code {}", START_AGAIN, why);
+        log.error("the node did not shut down completely: exiting with code {}", START_AGAIN, why);
         Runtime.getRuntime().halt(START_AGAIN);
     }
 
@@ -205,7 +205,7 @@ public final class ClusterNode {
                 if (cause instanceof UserError || cause instanceof IOException || stopping.get()) {
                     throw new IOException(cause.getMessage(), cause);
                 }
-                log.warn("the node starts again: {}", cause.toString());
+                log.warn("restarting the node: {}", cause.toString());
                 try {
                     requirePorts();
                 } catch (UserError stillBound) {

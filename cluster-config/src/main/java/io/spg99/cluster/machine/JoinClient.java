@@ -63,10 +63,9 @@ final class JoinClient {
         List<String> failures = new ArrayList<>();
         for (String url : token.urls()) {
             if (!url.startsWith("https://")) {
-                throw new UserError(
-                        ("this token is of a platform at %s, on one machine and without TLS, as 'spg99 dev' is:"
-                                        + " it has no other nodes")
-                                .formatted(url));
+                throw new UserError(("this token belongs to a single-machine platform without TLS at %s,"
+                                + " such as 'spg99 dev': other nodes cannot join it")
+                        .formatted(url));
             }
             String authority;
             try {
@@ -82,8 +81,8 @@ final class JoinClient {
 
     private static String why(IOException e) {
         return switch (e) {
-            case ConnectException refused -> "nothing answers there";
-            case HttpTimeoutException late -> "no answer in time";
+            case ConnectException refused -> "connection refused";
+            case HttpTimeoutException late -> "timed out";
             default -> e.getMessage() == null ? e.toString() : e.getMessage();
         };
     }
@@ -91,7 +90,7 @@ final class JoinClient {
     private String authority(String url) throws IOException {
         Answer answer = send(context(new AnyServer()), HttpRequest.newBuilder(URI.create(url + "/v2/ca.crt")));
         if (answer.status() != 200 || !Pem.fingerprint(answer.text()).equals(token.fingerprint())) {
-            throw new UserError("%s is not the platform that this token is of: nothing was sent to it".formatted(url));
+            throw new UserError("%s is not the platform that issued this token: nothing was sent to it".formatted(url));
         }
         return answer.text();
     }
@@ -105,7 +104,7 @@ final class JoinClient {
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString(application.toString())));
         } catch (IOException e) {
-            throw new UserError("%s has not answered (%s): try again, with another token if this one is refused then"
+            throw new UserError("%s did not answer (%s): try again, and create a new token if this one is then refused"
                     .formatted(url, why(e)));
         }
         JsonNode json = json(answer.text());
@@ -148,7 +147,7 @@ final class JoinClient {
             context.init(null, trust, null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IOException("this Java has no TLS", e);
+            throw new IOException("this Java runtime does not support TLS", e);
         }
     }
 

@@ -45,11 +45,11 @@ public final class Joining {
         NodeFile file = NodeFile.read(config);
         JoinToken token = JoinToken.parse(word)
                 .orElseThrow(() -> new UserError(
-                        "this is no token, or not all of it: 'spg99 token create' prints one, a long word"));
+                        "the token is invalid or incomplete: copy the whole output of 'spg99 token create'"));
         try (DataDirectory.Locked locked = DataDirectory.lock(file.data())) {
             new Joining(file, DataDirectory.open(locked, false)).join(new JoinClient(token), token);
         }
-        say.accept("%s has joined, for %s. To start it: spg99 node --config %s"
+        say.accept("%s has joined with the roles %s. To start it: spg99 node --config %s"
                 .formatted(file.name(), String.join(", ", file.roleWords()), config));
     }
 
@@ -94,7 +94,8 @@ public final class Joining {
     private static String text(JsonNode papers, String field) throws IOException {
         String text = papers.path(field).asText();
         if (text.isEmpty()) {
-            throw new IOException("the platform's answer lacks something: is it of another version? field=" + field);
+            throw new IOException(
+                    "the platform's answer lacks a field, so check that it runs the same version: field=" + field);
         }
         return text;
     }

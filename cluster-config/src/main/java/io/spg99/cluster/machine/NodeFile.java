@@ -146,7 +146,7 @@ record NodeFile(
                     .findFirst()
                     .orElseThrow(() -> wrong.apply(
                             ROLES,
-                            "has a word that is no role: %s; these are: %s"
+                            "has an unknown role: %s; the roles are: %s"
                                     .formatted(
                                             word,
                                             Role.OF_NODES.stream()
@@ -155,7 +155,7 @@ record NodeFile(
         }
         if (roles.isEmpty()) {
             throw wrong.apply(
-                    ROLES, "is not set: say what this node does, as in spg99.node.roles = [control, compute]");
+                    ROLES, "is not set: list the roles of this node, as in spg99.node.roles = [control, compute]");
         }
         return roles;
     }
@@ -164,7 +164,7 @@ record NodeFile(
         List<String> seeds = strings(all, SEEDS);
         for (String seed : seeds) {
             if (!SEED.matcher(seed).matches()) {
-                throw wrong.apply(SEEDS, "must have each as host:port: " + seed);
+                throw wrong.apply(SEEDS, "must list addresses as host:port: " + seed);
             }
         }
         return seeds;

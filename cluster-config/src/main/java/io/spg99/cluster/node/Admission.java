@@ -63,7 +63,7 @@ final class Admission implements NodeAdmission {
         Set<Role> roles = Role.named(applicant.roles());
         SortedSet<String> names = RoleIdentities.names(roles);
         if (!applicant.requests().keySet().equals(names)) {
-            throw new UnusableRequest("field \"requests\" must have a signing request for each of %s, and no other"
+            throw new UnusableRequest("field \"requests\" must have exactly one signing request for each of %s"
                     .formatted(String.join(", ", names)));
         }
         try {

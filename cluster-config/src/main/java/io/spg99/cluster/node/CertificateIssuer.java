@@ -49,7 +49,7 @@ final class CertificateIssuer {
                     issue(authority, node, request);
                 } else {
                     LOG.warn(
-                            "certificates refused, its roles do not need them: node={} names={}",
+                            "certificates refused because the node's roles do not need them: node={} names={}",
                             node,
                             request.requests().keySet());
                 }

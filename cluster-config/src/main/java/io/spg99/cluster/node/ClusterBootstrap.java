@@ -149,7 +149,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 lookSoon();
             }
             case Failed failed -> {
-                getContext().getLog().info("control nodes were not looked at or written down: {}", failed.cause());
+                getContext().getLog().info("cannot query or record the control nodes, will retry: {}", failed.cause());
                 lookSoon();
             }
         }
@@ -247,7 +247,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         } else if (!isMine(others)) {
             looks = 0;
         } else if (++looks > looksBefore(others)) {
-            getContext().getLog().info("there is no cluster: this node begins it: others={}", others);
+            getContext().getLog().info("no cluster was found, so this node creates it: others={}", others);
             looks = 0;
             cluster.manager().tell(Join.create(cluster.selfMember().address()));
         }
@@ -257,9 +257,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         if (!is(Standing.MEMBER, elsewhere)) {
             looks = 0;
         } else if (++looks > LOOKS_BEFORE) {
-            getContext()
-                    .getLog()
-                    .warn("there are two clusters: this node leaves the smaller one: others={}", elsewhere);
+            getContext().getLog().warn("two clusters exist, so this node leaves the smaller one: others={}", elsewhere);
             looks = 0;
             cluster.manager().tell(Down.apply(cluster.selfMember().address()));
         }

@@ -71,7 +71,7 @@ final class Computes {
         } catch (ImageBuildException e) {
             throw unusable(e);
         } catch (IOException e) {
-            LOG.warn("the installed PostgreSQL was not tried, because object storage is away: {}", e.toString());
+            LOG.warn("cannot check the installed PostgreSQL, because object storage is unavailable: {}", e.toString());
             return;
         }
         try {

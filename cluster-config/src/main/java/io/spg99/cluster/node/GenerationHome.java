@@ -68,9 +68,8 @@ public final class GenerationHome implements AutoCloseable {
         if (Files.exists(root)) {
             try (Stream<Path> content = Files.list(root)) {
                 if (content.anyMatch(path -> !OURS.contains(String.valueOf(path.getFileName())))) {
-                    throw new UserError(
-                            "%s holds files of something else: choose an empty or new directory with --data DIR"
-                                    .formatted(root));
+                    throw new UserError("%s contains unrelated files: choose an empty or new directory with --data DIR"
+                            .formatted(root));
                 }
             }
         }

@@ -43,7 +43,7 @@ final class GenerationPart implements PartNode.Part {
         Config config = Membership.config(settings.member());
         if (ObjectStorage.isLocal(config) && !Files.isDirectory(settings.objects())) {
             throw new IOException("there is no object storage in " + settings.objects()
-                    + ": name the directory objects in the data directory of dev with --objects DIR");
+                    + ": set --objects DIR to the subdirectory 'objects' of the data directory of 'spg99 dev'");
         }
         Path postgres = settings.directory();
         OsUser user = OsUser.forPostgres();
@@ -92,7 +92,7 @@ final class GenerationPart implements PartNode.Part {
         try {
             // Generations whose actors were stopped are being removed.
             if (!blocking.awaitTermination(REMOVE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("something of a generation may be left");
+                LOG.warn("the cleanup of generations timed out, so processes or files may remain");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -42,7 +42,7 @@ final class LostComputes {
                     }
                     context.getLog()
                             .info(
-                                    "a node with databases is gone: {}",
+                                    "a node that ran databases has left the cluster: {}",
                                     removed.event().member().address());
                     AGAIN.forEach(after -> timers.startSingleTimer(after, new Again(after), after));
                 }

@@ -53,7 +53,7 @@ final class LostControl {
         if (!cluster.selfMember().status().equals(MemberStatus.up()) || hasControl(cluster) || !anyAnswers()) {
             looks = 0;
         } else if (++looks > LOOKS_BEFORE) {
-            LOG.warn("no control node is left in this cluster, and one answers outside of it: this node joins again");
+            LOG.warn("this cluster has no control node left, but one answers outside of it: rejoining");
             cluster.manager().tell(Down.apply(cluster.selfMember().address()));
         }
     }

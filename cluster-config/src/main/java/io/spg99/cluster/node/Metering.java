@@ -53,7 +53,7 @@ final class Metering {
 
     private void tidy() {
         catalog.metrics().tidy().exceptionally(failure -> {
-            LOG.info("the plan's limits were not looked at: reason={}", failure.toString());
+            LOG.info("the catalog's periodic cleanup and check of plan limits failed: reason={}", failure.toString());
             return Done.getInstance();
         });
     }

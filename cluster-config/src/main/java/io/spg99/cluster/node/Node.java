@@ -212,9 +212,7 @@ public final class Node {
         journal.follow(
                 system, compute.map(ComputeRole::startSystemDatabase).orElseGet(() -> SystemDatabase.proxy(system)));
         wait.until(discovery.quorum(), "Waiting for two of the three Safekeepers.");
-        wait.until(
-                journal.systemDatabaseAvailable(),
-                "Waiting for the system database, which one of the nodes with role compute starts.");
+        wait.until(journal.systemDatabaseAvailable(), "Waiting for a compute node to start the system database.");
     }
 
     private void serveDatabases(
@@ -320,7 +318,7 @@ public final class Node {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("did not stop in order: part={} reason={}", part, e.toString());
+            LOG.warn("did not shut down cleanly: part={} reason={}", part, e.toString());
         }
     }
 }

@@ -65,7 +65,7 @@ final class NodeHealth {
 
     private Health.RoleHealth catalogHealth() {
         return new Health.RoleHealth(
-                true, catalogAnswers, catalogAnswers ? "the catalog answers" : "the catalog is silent");
+                true, catalogAnswers, catalogAnswers ? "the catalog answers" : "the catalog does not answer");
     }
 
     private Health.RoleHealth safekeeperHealth() {
@@ -83,7 +83,7 @@ final class NodeHealth {
             roles.computeIfPresent(
                     Role.SAFEKEEPER.word(),
                     (role, all) -> new Health.RoleHealth(
-                            all.live(), false, all.detail() + "; " + id + " does not follow all writers yet"));
+                            all.live(), false, all.detail() + "; " + id + " has not caught up with all writers yet"));
         }
         return roles;
     }

@@ -125,7 +125,7 @@ final class NodeResources implements AutoCloseable {
             return images.ensure();
         } catch (IOException e) {
             // The next caller that needs the image tries again, and reports the failure to its own caller.
-            LOG.warn("the base image could not be made: {}", e.getMessage());
+            LOG.warn("cannot create the base image: {}", e.getMessage());
             throw new CompletionException(e);
         }
     }
@@ -166,7 +166,7 @@ final class NodeResources implements AutoCloseable {
             try {
                 resource.close();
             } catch (Exception e) {
-                LOG.warn("could not be closed: {}", resource, e);
+                LOG.warn("cannot close a resource: {}", resource, e);
             }
         }
     }

@@ -34,7 +34,7 @@ final class ObjectStorage {
             return Optional.of(new Mistake(KIND, "must be local or s3: kind=" + kind));
         }
         return kind.equals("s3") && root.getString(BUCKET).isEmpty()
-                ? Optional.of(new Mistake(BUCKET, "must be set where the kind is s3"))
+                ? Optional.of(new Mistake(BUCKET, "must be set when the kind is s3"))
                 : Optional.empty();
     }
 

@@ -149,12 +149,12 @@ final class PartMember extends AbstractBehavior<PartMember.Message> {
     }
 
     private Behavior<Message> onLonely() {
-        getContext().getLog().info("part={} lost its cluster: nobody with databases is left", name);
+        getContext().getLog().info("part={} lost its cluster: no node that runs databases is left", name);
         return Behaviors.stopped();
     }
 
     private Behavior<Message> onPartEnded(Terminated ended) {
-        getContext().getLog().error("part={} ended by itself", name);
+        getContext().getLog().error("part={} stopped unexpectedly", name);
         listener.failed();
         return Behaviors.stopped();
     }

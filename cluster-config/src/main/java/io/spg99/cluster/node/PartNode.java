@@ -86,7 +86,7 @@ public final class PartNode {
         while (running != null) {
             running.getWhenTerminated().toCompletableFuture().join();
             if (failed) {
-                throw new IOException(part.name() + " ended by itself");
+                throw new IOException(part.name() + " stopped unexpectedly");
             }
             running = begin();
         }
@@ -98,7 +98,7 @@ public final class PartNode {
             return null;
         }
         if (system != null) {
-            LOG.info("part={} joins again: seeds={}", part.name(), member.seeds());
+            LOG.info("part={} is rejoining: seeds={}", part.name(), member.seeds());
             progress.accept("The cluster is gone. " + part.name() + " waits for another at "
                     + String.join(", ", member.seeds()) + " …");
         }
@@ -149,7 +149,7 @@ public final class PartNode {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("part={} did not stop in order: {}", part.name(), e.toString());
+            LOG.warn("part={} did not shut down cleanly: {}", part.name(), e.toString());
         }
         part.close();
     }

@@ -64,9 +64,9 @@ public final class SafekeeperHome {
         }
         try (Stream<Path> content = Files.list(root)) {
             if (content.anyMatch(path -> !OURS.contains(String.valueOf(path.getFileName())))) {
-                throw new UserError(
-                        "%s holds files that are not a Safekeeper's: choose an empty or new directory with --data DIR"
-                                .formatted(root));
+                throw new UserError(("%s contains files that do not belong to a Safekeeper:"
+                                + " choose an empty or new directory with --data DIR")
+                        .formatted(root));
             }
         }
     }

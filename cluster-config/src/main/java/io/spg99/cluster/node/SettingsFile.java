@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.model.IdleTimeout;
 import java.nio.file.Path;
@@ -24,14 +25,14 @@ public final class SettingsFile {
 
     /** What the program decides, and how to tell it. By the longest path that fits. */
     static final Map<String, String> DECIDED = Map.of(
-            "spg99.gateway.host", "the address is that of the node",
+            "spg99.gateway.host", "the node's own address is used",
             "spg99.gateway.port", "use --gateway-port",
-            "spg99.gateway.tls.server-certificate", "the certificates are those of the data directory",
-            "spg99.gateway.tls.server-key", "the certificates are those of the data directory",
-            "spg99.gateway.tls.client-certificate", "the certificates are those of the data directory",
-            "spg99.gateway.tls.client-key", "the certificates are those of the data directory",
-            "spg99.gateway.tls.backend-ca", "the certificates are those of the data directory",
-            "spg99.gateway.tls.backend-name", "the certificates are those of the data directory",
+            "spg99.gateway.tls.server-certificate", "the certificates in the data directory are used",
+            "spg99.gateway.tls.server-key", "the certificates in the data directory are used",
+            "spg99.gateway.tls.client-certificate", "the certificates in the data directory are used",
+            "spg99.gateway.tls.client-key", "the certificates in the data directory are used",
+            "spg99.gateway.tls.backend-ca", "the certificates in the data directory are used",
+            "spg99.gateway.tls.backend-name", "the certificates in the data directory are used",
             "spg99.lifecycle.default-idle-timeout", "use --idle-timeout");
 
     /** What a file says of a node itself. By how the path begins. */
@@ -55,7 +56,7 @@ public final class SettingsFile {
     /** How a value may be meant; the first that the default can be read as is what the setting wants. */
     private static final List<Kind> KINDS = List.of(
             new Kind("a number", Config::getDouble),
-            new Kind("a time, such as 500ms, 30s or 5m", Config::getDuration),
+            new Kind("a duration, such as 500ms, 30s or 5m", Config::getDuration),
             new Kind("a size, such as 64MiB", Config::getBytes),
             new Kind("true or false", Config::getBoolean));
 
@@ -80,7 +81,8 @@ public final class SettingsFile {
         return read(
                 file,
                 path -> OF_A_NODE.stream().anyMatch(path::startsWith)
-                        ? Optional.of("it is for a node of a cluster, 'spg99 node --config FILE' without other options")
+                        ? Optional.of("it applies only to a node of a cluster,"
+                                + " which runs as 'spg99 node --config FILE' without other options")
                         : Optional.ofNullable(DECIDED.get(path)));
     }
 
@@ -118,7 +120,7 @@ public final class SettingsFile {
                                 });
                         check(file, path, entry.getValue(), settings, defaults);
                     } else if (defaults.hasPath("spg99." + path) && !settings.hasPath("spg99." + path)) {
-                        throw wrong(file, origin, path, "is no setting; did you mean spg99." + path + "?");
+                        throw wrong(file, origin, path, "is not a setting; did you mean spg99." + path + "?");
                     }
                 });
         return settings;
@@ -126,7 +128,7 @@ public final class SettingsFile {
 
     private static void check(Path file, String path, ConfigValue value, Config settings, Config defaults) {
         if (!defaults.hasPath(path)) {
-            throw wrong(file, value.origin(), path, "is no setting; did you mean " + nearest(path, defaults) + "?");
+            throw wrong(file, value.origin(), path, "is not a setting; did you mean " + nearest(path, defaults) + "?");
         }
         if (path.equals(ACTIONS) && !Set.of("enabled", "disabled").contains(String.valueOf(value.unwrapped()))) {
             throw wrong(file, value.origin(), path, "must be enabled or disabled");
@@ -134,7 +136,7 @@ public final class SettingsFile {
         if (path.equals(IDLE_TIMEOUT)) {
             // It may be "never", which is no time.
             if (IdleTimeout.parse(String.valueOf(value.unwrapped())).isEmpty()) {
-                throw wrong(file, value.origin(), path, "is wrong: " + IdleTimeout.RULE);
+                throw wrong(file, value.origin(), path, "is invalid: " + IdleTimeout.RULE);
             }
             return;
         }
@@ -174,26 +176,8 @@ public final class SettingsFile {
     private static String nearest(String path, Config defaults) {
         return defaults.getConfig("spg99").entrySet().stream()
                 .map(entry -> "spg99." + entry.getKey())
-                .min(Comparator.comparingInt((String known) -> distance(path, known))
+                .min(Comparator.comparingInt((String known) -> Spelling.distance(path, known))
                         .thenComparing(Comparator.naturalOrder()))
                 .orElseThrow();
-    }
-
-    /** Letters to add, remove or change to make one word of the other. */
-    private static int distance(String one, String other) {
-        int[] row = new int[other.length() + 1];
-        for (int j = 0; j < row.length; j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= one.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j < row.length; j++) {
-                int changed = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(changed, Math.min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[other.length()];
     }
 }

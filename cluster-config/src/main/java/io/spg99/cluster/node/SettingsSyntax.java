@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 final class SettingsSyntax {
 
     private static final String QUOTES =
-            "has single or typographic quotes, which are no quotes here: use \"double quotes\"";
+            "has single or typographic quotes, which do not quote a value here: use \"double quotes\"";
 
     private static final String OPENING = "['\u2018\u2019\u201C\u201D\u201E\u00AB]";
     private static final Pattern QUOTED = Pattern.compile(OPENING + ".*['\u2018\u2019\u201C\u201D\u00BB];?");
@@ -75,8 +75,8 @@ final class SettingsSyntax {
         }
         // The parser quotes the text at which it stopped, and it may notice a mistake only in the next line.
         if (SECRET_IN_LINE.matcher(line(number - 1) + line).find()) {
-            return new UserError(("--config %s, line %d: this line or the one before it cannot be read: put a value"
-                            + " with signs such as : / $ + = @ in \"double quotes\"")
+            return new UserError(("--config %s, line %d: this line or the one before it cannot be read:"
+                            + " put a value with characters such as : / $ + = @ in \"double quotes\"")
                     .formatted(file, number));
         }
         return new UserError("--config " + failure.getMessage());

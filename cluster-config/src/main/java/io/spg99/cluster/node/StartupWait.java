@@ -38,7 +38,7 @@ final class StartupWait {
         explainIfSlow(step, explanation);
         CompletableFuture.anyOf(step, excluded).join();
         if (!step.isDone()) {
-            throw new IllegalStateException("the cluster has excluded this node while it started");
+            throw new IllegalStateException("the cluster removed this node while it was starting");
         }
     }
 

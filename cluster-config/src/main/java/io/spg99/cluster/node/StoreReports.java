@@ -27,7 +27,7 @@ final class StoreReports {
     StoreReports(MeterRegistry meters) {
         for (SafekeeperId seat : SafekeeperId.ALL) {
             Gauge.builder("spg99.safekeeper.lacking.databases", () -> lacking(seat))
-                    .description("Databases that the two other Safekeepers have and this one is still to be given")
+                    .description("Databases that this Safekeeper has yet to copy from the other two")
                     .tag("safekeeper", seat.value())
                     .register(meters);
         }

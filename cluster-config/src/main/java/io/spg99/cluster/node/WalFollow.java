@@ -81,11 +81,11 @@ final class WalFollow implements WalProvider.Following {
         }
         try {
             if (!thread.join(STOP_LIMIT)) {
-                throw new IllegalStateException("WAL still comes in: generation=" + spec.generation());
+                throw new IllegalStateException("WAL is still being received: generation=" + spec.generation());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while WAL was coming in", e);
+            throw new IllegalStateException("interrupted while receiving WAL", e);
         }
         return received;
     }

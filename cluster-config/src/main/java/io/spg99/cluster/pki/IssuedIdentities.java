@@ -71,7 +71,7 @@ public record IssuedIdentities(Path directory) implements Identities {
     private TlsIdentity identity(String name) throws IOException {
         TlsIdentity identity = PlatformPki.files(directory, name);
         if (!Files.exists(identity.certificate())) {
-            throw new IOException("this node has no certificate for that role: it must join again: missing="
+            throw new IOException("this node has no certificate for that role, so run 'spg99 join' again: missing="
                     + identity.certificate().getFileName());
         }
         return identity;

@@ -35,7 +35,7 @@ public final class Pem {
         try (PemReader reader = new PemReader(new StringReader(text))) {
             PemObject object = reader.readPemObject();
             if (object == null) {
-                throw new IOException("there is no PEM in it");
+                throw new IOException("it contains no PEM data");
             }
             return object.getContent();
         }

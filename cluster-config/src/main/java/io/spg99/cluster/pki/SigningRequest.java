@@ -37,7 +37,7 @@ public final class SigningRequest {
                     .getEncoded();
             return new SigningRequest(pair, Pem.text(Pem.REQUEST, request));
         } catch (GeneralSecurityException | OperatorCreationException e) {
-            throw new IOException("this Java cannot make a key for a certificate", e);
+            throw new IOException("this Java runtime cannot generate a key for a certificate", e);
         }
     }
 
@@ -80,7 +80,7 @@ public final class SigningRequest {
                 | PKCSException
                 | IllegalArgumentException
                 | IllegalStateException e) {
-            throw new IOException("it is no signing request (PKCS#10)", e);
+            throw new IOException("it is not a signing request (PKCS#10)", e);
         }
     }
 }

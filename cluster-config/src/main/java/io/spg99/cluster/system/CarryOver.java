@@ -73,15 +73,15 @@ public final class CarryOver {
             return;
         }
         if (isDone(system)) {
-            LOG.info("the earlier journal is not needed any longer: directory={}", directory);
+            LOG.info("deleting the old journal, which was already migrated: directory={}", directory);
             FileTree.delete(directory);
             return;
         }
-        LOG.info("journal and catalog are carried over: directory={}", directory);
+        LOG.info("migrating the journal and the catalog to the system database: directory={}", directory);
         try (EarlierJournal earlier = EarlierJournal.open(binaries, user, directory, password)) {
             carry(earlier.connection(), system);
         }
-        LOG.info("journal and catalog are carried over");
+        LOG.info("the journal and the catalog were migrated");
     }
 
     private static boolean isDone(Connection system) throws SQLException {
@@ -102,7 +102,7 @@ public final class CarryOver {
                 statement.execute("TRUNCATE " + table.name() + " CASCADE");
             }
             for (Table table : tables) {
-                LOG.info("carried over: table={} rows={}", table.name(), copy(table, from, system));
+                LOG.info("migrated: table={} rows={}", table.name(), copy(table, from, system));
             }
             for (Map.Entry<String, Long> sequence : sequences(from).entrySet()) {
                 statement.execute("SELECT setval('%s', %d)".formatted(sequence.getKey(), sequence.getValue()));

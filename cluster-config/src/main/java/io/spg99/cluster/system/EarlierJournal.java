@@ -65,7 +65,7 @@ final class EarlierJournal implements AutoCloseable {
                             "jdbc:postgresql://127.0.0.1:" + port + "/postgres?sslmode=disable", USER, password));
         } catch (ExecutionException | TimeoutException | SQLException | InterruptedException e) {
             server.kill();
-            throw new IOException("the earlier journal's PostgreSQL did not start: " + server.lastError(), e);
+            throw new IOException("the old journal's PostgreSQL did not start: " + server.lastError(), e);
         }
     }
 

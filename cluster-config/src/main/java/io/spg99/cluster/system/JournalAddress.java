@@ -20,8 +20,8 @@ public record JournalAddress(String jdbcUrl, String user, String password) {
             Pattern.compile("postgres(?:ql)?://(?:(?<user>[^:@/]*)(?::(?<password>[^@/]*))?@)?(?<rest>[^@]+)");
 
     private static final String FORMS =
-            "spg99.catalog.url: not an address of a PostgreSQL: write postgres://user:password@host:5432/database, or"
-                    + " jdbc:postgresql://host:5432/database with spg99.catalog.user and spg99.catalog.password";
+            "spg99.catalog.url: not a PostgreSQL URL: write postgres://user:password@host:5432/database,"
+                    + " or jdbc:postgresql://host:5432/database with spg99.catalog.user and spg99.catalog.password";
 
     /**
      * An operator's own PostgreSQL, if {@code spg99.catalog.url} names one.

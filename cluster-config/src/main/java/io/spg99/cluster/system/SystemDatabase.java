@@ -180,7 +180,8 @@ public final class SystemDatabase {
                 })
                 .onMessage(Promised.class, this::onPromised)
                 .onMessage(Failed.class, failed -> {
-                    throw new IllegalStateException("the system database waits: " + failed.step(), failed.reason());
+                    throw new IllegalStateException(
+                            "the system database cannot start yet, failed step: " + failed.step(), failed.reason());
                 })
                 .build();
     }
@@ -205,10 +206,10 @@ public final class SystemDatabase {
                 CREATE_LIMIT,
                 context.getSystem().scheduler());
         pipe(
-                "beginning its timeline",
+                "creating its timeline",
                 created.thenCompose(reply -> blocking(() -> {
                     if (!(reply instanceof QuorumReply.Created)) {
-                        throw new IOException("Safekeepers did not begin it: " + reply);
+                        throw new IOException("the Safekeepers did not create the timeline: " + reply);
                     }
                     surroundings.timeline().setCreated();
                     return new Begun(base);
@@ -221,7 +222,7 @@ public final class SystemDatabase {
                 .map(safekeeper -> promised(safekeeper, base.timeline()))
                 .toList();
         pipe(
-                "asking for promises",
+                "asking the Safekeepers for their promised generation",
                 CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                         .thenApply(all -> new Promised(
                                 base,
@@ -244,7 +245,7 @@ public final class SystemDatabase {
     }
 
     private Behavior<Message> onPromised(Promised promised) {
-        LOG.info("the system database begins after generation {}", promised.generation());
+        LOG.info("the system database starts after generation {}", promised.generation());
         Tunables tunables = new Tunables(IdleTimeout.NEVER, false, Profile.L1, Profile.L1, PoolMode.SESSION);
         DatabaseSpec spec = new DatabaseSpec(
                 ID,
@@ -282,7 +283,7 @@ public final class SystemDatabase {
                     if (leaving) {
                         return Behaviors.stopped();
                     }
-                    throw new IllegalStateException("the system database's actor has ended: it is started again");
+                    throw new IllegalStateException("the system database's actor has stopped: restarting it");
                 })
                 .build();
     }

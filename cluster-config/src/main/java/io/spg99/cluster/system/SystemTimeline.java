@@ -108,11 +108,12 @@ public final class SystemTimeline {
         String[] lines = new String(bytes, StandardCharsets.UTF_8).split("\n", -1);
         if (lines.length < 2 || !checksum(lines[0]).equals(lines[1])) {
             throw new IOException(
-                    "the system database's beginning is damaged, its checksum does not match: object=" + begin());
+                    "the system database's initial record is damaged, its checksum does not match: object=" + begin());
         }
         Begin begin = JSON.readValue(lines[0], Begin.class);
         if (begin.format() != FORMAT) {
-            throw new IOException("written by a newer program: object=" + begin() + " format=" + begin.format());
+            throw new IOException(
+                    "written by a newer version of SPG99: object=" + begin() + " format=" + begin.format());
         }
         return new Base(
                 begin.image(),

@@ -198,7 +198,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
             throw new ConnectException("the system database has no writer now");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ConnectException("interrupted while the system database was waited for");
+            throw new ConnectException("interrupted while waiting for the system database");
         }
     }
 

@@ -69,7 +69,7 @@ class DataDirectoryTest {
         Path data = data();
         Files.writeString(Files.createDirectory(data.resolve("postgres")).resolve("PG_VERSION"), "16");
         UserError refused = assertThrows(UserError.class, () -> DataDirectory.lock(data));
-        assertTrue(String.valueOf(refused.getMessage()).contains("not SPG99's"), refused::toString);
+        assertTrue(String.valueOf(refused.getMessage()).contains("do not belong to SPG99"), refused::toString);
     }
 
     @Test
@@ -78,6 +78,6 @@ class DataDirectoryTest {
         // As in a repository of Git.
         Files.createDirectory(data.resolve("objects"));
         UserError refused = assertThrows(UserError.class, () -> DataDirectory.lock(data));
-        assertTrue(String.valueOf(refused.getMessage()).contains("not SPG99's"), refused::toString);
+        assertTrue(String.valueOf(refused.getMessage()).contains("do not belong to SPG99"), refused::toString);
     }
 }

@@ -76,9 +76,9 @@ class SettingsFileTest {
         assertRefused(
                 "spg99.gateway.wake-timeout = 9s\nspg99.gateway.login-timeuot = 3s",
                 "line 2",
-                "spg99.gateway.login-timeuot is no setting",
+                "spg99.gateway.login-timeuot is not a setting",
                 "spg99.gateway.login-timeout?");
-        assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a time", "soon");
+        assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a duration", "soon");
         assertRefused("spg99.safekeeper.max-wal = much", "line 1", "must be a size", "much");
         assertRefused("spg99.gateway.pool.size = many", "line 1", "must be a number", "many");
         assertRefused("spg99.gateway.port = 5432", "line 1", "--gateway-port");

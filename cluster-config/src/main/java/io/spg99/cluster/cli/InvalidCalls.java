@@ -1,0 +1,61 @@
+package io.spg99.cluster.cli;
+
+import io.spg99.cluster.input.Spelling;
+import io.spg99.compute.log.ShownText;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/** Reports an invalid command line in one line, as the client does, and suggests the nearest name for a typo. */
+final class InvalidCalls implements IParameterExceptionHandler {
+
+    /** Two swapped letters count as two edits. */
+    private static final int MAX_EDITS = 2;
+
+    @Override
+    public int handleParseException(ParameterException invalid, String[] arguments) {
+        CommandLine command = invalid.getCommandLine();
+        CommandSpec spec = command.getCommandSpec();
+        String help = "see '%s --help'".formatted(spec.qualifiedName());
+        // A mistyped option comes first, also when the exception is about the required option that it was meant to be.
+        String message = command.getUnmatchedArguments().stream()
+                .findFirst()
+                .map(word -> unknown(spec, word, help))
+                .orElse(invalid.getMessage() + "; " + help);
+        command.getErr().println("spg99: " + ShownText.harmless(message));
+        return spec.exitCodeOnInvalidInput();
+    }
+
+    private static String unknown(CommandSpec spec, String word, String help) {
+        if (word.startsWith("-")) {
+            String name = word.replaceFirst("=.*", "");
+            Stream<String> known =
+                    spec.options().stream().filter(option -> !option.hidden()).map(OptionSpec::longestName);
+            String advice =
+                    nearest(name, known).map("did you mean %s?"::formatted).orElse(help);
+            return "'%s' has no option %s; %s".formatted(spec.qualifiedName(), name, advice);
+        }
+        if (spec.subcommands().isEmpty()) {
+            return "unexpected argument '%s'; %s".formatted(word, help);
+        }
+        Stream<String> known = spec.subcommands().values().stream()
+                .map(CommandLine::getCommandSpec)
+                .filter(subcommand -> !subcommand.usageMessage().hidden())
+                .map(CommandSpec::name);
+        String advice = nearest(word, known)
+                .map(meant -> "did you mean '%s %s'?".formatted(spec.qualifiedName(), meant))
+                .orElse(help);
+        return "unknown command '%s'; %s".formatted(word, advice);
+    }
+
+    private static Optional<String> nearest(String typed, Stream<String> known) {
+        return known.filter(name ->
+                        Spelling.distance(typed, name) <= MAX_EDITS || (typed.length() > 3 && name.startsWith(typed)))
+                .min(Comparator.comparingInt(name -> Spelling.distance(typed, name)));
+    }
+}

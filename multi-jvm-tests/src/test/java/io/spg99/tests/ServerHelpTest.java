@@ -1,0 +1,69 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.cluster.cli.Main;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+/** The help pages and usage errors of the server program, including the benchmarks and the simulation. */
+class ServerHelpTest {
+
+    private static Stream<CommandLine> withSubcommands(CommandLine command) {
+        return Stream.concat(
+                Stream.of(command),
+                command.getSubcommands().values().stream().flatMap(ServerHelpTest::withSubcommands));
+    }
+
+    @Test
+    void everyHelpPageHasExamplesOfItsCommandThatParse() {
+        List<CommandLine> commands = withSubcommands(Main.commandLine())
+                .filter(command -> !command.getCommandSpec().usageMessage().hidden())
+                .toList();
+        assertTrue(commands.size() > 20, "the benchmarks are among them");
+        CommandLine parser = Main.commandLine();
+        for (CommandLine command : commands) {
+            String name = command.getCommandSpec().qualifiedName();
+            // A fixed width, because a wrapped example would look like two.
+            command.getCommandSpec().usageMessage().autoWidth(false).width(80);
+            List<String> examples = command.getUsageMessage(CommandLine.Help.Ansi.OFF)
+                    .lines()
+                    .dropWhile(line -> !line.equals("Examples:"))
+                    .skip(1)
+                    .map(String::strip)
+                    .toList();
+            assertFalse(examples.isEmpty(), name);
+            for (String example : examples) {
+                assertTrue(example.startsWith(name), example);
+                parser.parseArgs(example.substring("spg99 ".length()).split(" ", -1));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            dev --dtaa x      | 'spg99 dev' has no option --dtaa; did you mean --data?
+            dev --gateway=1   | 'spg99 dev' has no option --gateway; did you mean --gateway-port?
+            dev --colour      | 'spg99 dev' has no option --colour; see 'spg99 dev --help'
+            dev now           | unexpected argument 'now'; see 'spg99 dev --help'
+            join --confg x    | 'spg99 join' has no option --confg; did you mean --config?
+            config chekc x    | unknown command 'chekc'; did you mean 'spg99 config check'?
+            bench coldstart   | unknown command 'coldstart'; did you mean 'spg99 bench cold-start'?
+            verify wal --seed | 'spg99 verify wal' has no option --seed; did you mean --seeds?
+            node              | give --config FILE alone, or add --roles, --data, --pki, --seeds; see 'spg99 node --help'
+            """)
+    void anInvalidCallGetsOneLineWithTheNearestName(String call, String message) {
+        StringWriter err = new StringWriter();
+        int exitCode = Main.commandLine().setErr(new PrintWriter(err, true)).execute(call.split(" ", -1));
+        assertEquals("spg99: " + message + "\n", err.toString());
+        assertEquals(2, exitCode);
+    }
+}

@@ -270,9 +270,9 @@ final class Api {
             case HttpURLConnection.HTTP_UNAUTHORIZED ->
                 Failure.notAllowed(
                         server.key().isEmpty()
-                                ? "%s wants an API key: set SPG99_TOKEN, or use 'spg99 login %s'"
+                                ? "%s requires an API key: set SPG99_TOKEN, or use 'spg99 login %s'"
                                         .formatted(server.url(), server.url())
-                                : "%s does not know the API key in %s: it is wrong, revoked or expired"
+                                : "%s rejected the API key in %s: it is wrong, revoked or expired"
                                         .formatted(server.url(), server.keyOrigin()));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
@@ -307,7 +307,7 @@ final class Api {
         } catch (Failure e) {
             // told below
         }
-        return "%s answered %d, and not as SPG99 does: is it the right address?"
+        return "%s answered %d, but not with an SPG99 response: is it the right address?"
                 .formatted(server.url(), answer.status());
     }
 
@@ -337,13 +337,13 @@ final class Api {
 
     private Failure unreachable(IOException e) {
         String why = switch (e) {
-            case ConnectException refused -> "nothing answers there";
+            case ConnectException refused -> "connection refused";
             case UnknownHostException unknown -> "there is no such host";
-            case SocketTimeoutException late -> "no answer in time";
+            case SocketTimeoutException late -> "timed out";
             case SSLException tls ->
-                "no TLS connection: " + tls.getMessage()
+                "TLS handshake failed: " + tls.getMessage()
                         + (server.apiCa().isEmpty()
-                                ? "; a platform's own authority is named with 'spg99 login URL --ca FILE'"
+                                ? "; to trust the platform's own CA, run 'spg99 login URL --ca FILE'"
                                 : "");
             default -> e.getMessage() == null ? e.toString() : e.getMessage();
         };

@@ -15,17 +15,18 @@ final class ApplyCommand {
     private ApplyCommand() {}
 
     static Command command() {
-        return Command.of("apply", "", "Makes tenants and databases as a file says.", ApplyCommand::run)
-                .option("-f, --file FILE", "Names them in YAML or JSON; '-' is standard input.")
-                .option("--dry-run", "Only check the file and say what differs.")
+        return Command.of("apply", "", "Create and change tenants and databases to match a file.", ApplyCommand::run)
+                .option("-f, --file FILE", "The file, in YAML or JSON; '-' is standard input.")
+                .option("--dry-run", "Check the file and print the changes, but do not make them.")
                 .option("--prune", "Also delete every tenant and database that the file does not name.")
-                .option("-y, --yes", "Do not ask before --prune deletes.");
+                .option("-y, --yes", "Do not ask for confirmation before --prune deletes.")
+                .examples("-f platform.yaml", "-f platform.yaml --prune --dry-run");
     }
 
     private static void run(Call call) throws IOException {
         DesiredState wanted = DesiredState.read(call.caller(), call.required("--file"));
         if (call.has("--prune") && wanted.tenants().isEmpty()) {
-            throw Failure.failed("the file names no tenant: --prune would delete everything there is");
+            throw Failure.failed("the file names no tenant: --prune would delete all tenants and databases");
         }
         String server = call.api().server().url();
         List<Change> changes;
@@ -54,10 +55,10 @@ final class ApplyCommand {
         List<String> doomed =
                 changes.stream().filter(Change::deletes).map(Change::name).toList();
         if (!doomed.isEmpty()) {
-            call.confirm("Delete %s on %s and all that they hold?".formatted(String.join(", ", doomed), server));
+            call.confirm("Delete %s on %s and all their data?".formatted(String.join(", ", doomed), server));
         }
         make(call, changes);
-        call.caller().say("%d changed on %s.".formatted(changes.size(), server));
+        call.caller().say("Changes made on %2$s: %1$d.".formatted(changes.size(), server));
     }
 
     private static void make(Call call, List<Change> changes) {
@@ -67,7 +68,8 @@ final class ApplyCommand {
                 call.api().call(change.kind().method, change.path(), change.body());
             } catch (Failure e) {
                 throw e.about(change.title())
-                        .with("%d of %d changes were made; call it again for the rest".formatted(made, changes.size()));
+                        .with("%d of %d changes were made; run the command again for the rest"
+                                .formatted(made, changes.size()));
             }
             made++;
         }

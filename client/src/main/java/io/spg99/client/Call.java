@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A command as it was called, with what it needs to do its work. */
+/** One invocation of a command: its parsed arguments and options, its server and its output. */
 final class Call {
 
     private static final String DEFAULT_WAIT = "60s";
@@ -22,7 +22,7 @@ final class Call {
     private final Map<String, String> options = new HashMap<>();
     private @Nullable Api api;
 
-    /** @throws Failure if it was called wrongly */
+    /** @throws Failure if an option is unknown or has an invalid value */
     Call(Command command, List<String> words, Caller caller) {
         this.command = command;
         this.caller = caller;
@@ -48,18 +48,12 @@ final class Call {
         }
     }
 
-    /** @return how many more words it took */
+    /** @return the number of following words that the option has consumed */
     private int option(String word, Optional<String> next) {
         int equals = word.indexOf('=');
         boolean attached = !word.startsWith("--") && word.length() > 2;
         String name = attached ? word.substring(0, 2) : equals > 0 ? word.substring(0, equals) : word;
-        Option option = command.find(name)
-                .orElseThrow(() -> Failure.wrongCall("%s is unknown here; there are %s"
-                        .formatted(
-                                name,
-                                String.join(
-                                        ", ",
-                                        command.allOptions().map(Option::name).toList()))));
+        Option option = command.find(name).orElseThrow(() -> unknownOption(word, name));
         if (option.value().isEmpty()) {
             if (attached || equals > 0) {
                 throw Failure.wrongCall(option.name() + " takes no value");
@@ -79,7 +73,17 @@ final class Call {
         return inWord ? 0 : 1;
     }
 
-    /** @throws Failure naming what is missing, too much or wrong, before anything is done */
+    private Failure unknownOption(String word, String name) {
+        // "-wait" was read as the option -w with a value.
+        String typed = word.matches("-[a-z-]{3,}") ? word : name;
+        List<String> known = command.allOptions().map(Option::name).toList();
+        String advice = Spelling.nearest(typed, known.stream())
+                .map(meant -> "did you mean " + meant + "?")
+                .orElse("its options are " + String.join(", ", known));
+        return Failure.wrongCall("'spg99 %s' has no option %s; %s".formatted(command.name(), typed, advice));
+    }
+
+    /** @throws Failure if an argument is missing, unexpected or invalid */
     void checkArguments() {
         if (has("--timeout")) {
             patience();
@@ -87,15 +91,19 @@ final class Call {
         List<String> names = command.argumentNames();
         for (int i = arguments.size(); i < names.size(); i++) {
             if (!names.get(i).startsWith("[")) {
-                throw Failure.wrongCall(
-                        "%s is missing: spg99 %s %s".formatted(names.get(i), command.name(), command.arguments()));
+                String choices = names.get(i).equals("PROFILE") ? ": give " + Size.choices() : "";
+                throw Failure.wrongCall("%s is missing%s; %s".formatted(names.get(i), choices, usage()));
             }
         }
         if (!command.passesOn() && arguments.size() > names.size()) {
-            throw Failure.wrongCall("'%s' is too much: spg99 %s %s"
-                    .formatted(arguments.get(names.size()), command.name(), command.arguments())
-                    .stripTrailing());
+            throw Failure.wrongCall("unexpected argument '%s'; %s".formatted(arguments.get(names.size()), usage()));
         }
+    }
+
+    private String usage() {
+        return command.examples().isEmpty()
+                ? "usage: spg99 " + command.synopsis()
+                : "for example: " + command.examples().getFirst();
     }
 
     Command command() {
@@ -128,7 +136,7 @@ final class Call {
     }
 
     String required(String option) {
-        return value(option).orElseThrow(() -> Failure.wrongCall(option + " is missing"));
+        return value(option).orElseThrow(() -> Failure.wrongCall(option + " is missing; " + usage()));
     }
 
     String argument(int index) {
@@ -139,7 +147,7 @@ final class Call {
         return index < arguments.size() ? Optional.of(arguments.get(index)) : Optional.empty();
     }
 
-    /** All that follows the first one. */
+    /** Returns the arguments after the first one. */
     List<String> otherArguments() {
         return arguments.subList(1, arguments.size());
     }
@@ -155,7 +163,7 @@ final class Call {
     }
 
     /**
-     * Before what cannot be taken back.
+     * Asks for confirmation of an action that cannot be undone.
      *
      * @param question what will be done, to what, on which server
      */
@@ -164,7 +172,8 @@ final class Call {
             return;
         }
         Console terminal = caller.terminal()
-                .orElseThrow(() -> Failure.wrongCall(question + " Say so with --yes: there is no terminal to ask"));
+                .orElseThrow(() ->
+                        Failure.wrongCall(question + " Confirm with --yes, because there is no terminal for a prompt"));
         caller.err().print(Cells.message(question) + " [y/N] ");
         caller.err().flush();
         String answer = terminal.readLine();

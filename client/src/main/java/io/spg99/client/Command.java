@@ -7,19 +7,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * One command: what it is called, what it takes, what it does.
+ * One command of the client, with its help text and its action.
  *
- * @param name      one word, or two: those that begin with the same one are a group
- * @param arguments names of what follows, in brackets if it may be left out; {@code [ARGS...]} is all that is left, untouched
+ * @param name      one or two words; commands with the same first word form a group
+ * @param arguments the names of the arguments, in brackets if optional; {@code [ARGS...]} takes all remaining words
+ * @param examples  command lines for the help page, each starting with "spg99"
  */
-record Command(String name, String arguments, String description, List<Option> options, Action action) {
+record Command(
+        String name, String arguments, String description, List<Option> options, List<String> examples, Action action) {
 
     interface Action {
         void run(Call call) throws IOException;
     }
 
     /**
-     * @param names all of its names, the one that the program asks for last
+     * @param names its names; the program looks it up by the last one
      * @param value name of its value, empty if it has none; {@code a|b|c} allows these words only
      */
     record Option(List<String> names, String value, String description) {
@@ -36,7 +38,7 @@ record Command(String name, String arguments, String description, List<Option> o
             return names.getLast();
         }
 
-        /** The words it allows; empty if it takes any. */
+        /** Returns the allowed values, or an empty list if any value is allowed. */
         List<String> choices() {
             return value.indexOf('|') < 0 ? List.of() : Arrays.asList(value.split("\\|"));
         }
@@ -46,14 +48,14 @@ record Command(String name, String arguments, String description, List<Option> o
         }
     }
 
-    /** Of every command. */
+    /** The options that every command has. */
     static final List<Option> COMMON = List.of(
-            Option.of("-o, --output table|json|yaml", "How to print what was asked for (default: table)."),
-            Option.of("--profile NAME", "The server to use, as 'spg99 login' named it."),
-            Option.of("-h, --help", "Says what the command takes."));
+            Option.of("-o, --output table|json|yaml", "The output format (default: table)."),
+            Option.of("--profile NAME", "The server to use, by the name that 'spg99 login' saved."),
+            Option.of("-h, --help", "Show this help."));
 
     static Command of(String name, String arguments, String description, Action action) {
-        return new Command(name, arguments, description, List.of(), action);
+        return new Command(name, arguments, description, List.of(), List.of(), action);
     }
 
     Command option(String form, String text) {
@@ -63,14 +65,28 @@ record Command(String name, String arguments, String description, List<Option> o
                 description,
                 Stream.concat(options.stream(), Stream.of(Option.of(form, text)))
                         .toList(),
+                examples,
                 action);
+    }
+
+    /** @param lines what follows the command's name in each example */
+    Command examples(String... lines) {
+        List<String> whole = Stream.of(lines)
+                .map(line -> ("spg99 " + name + " " + line).strip())
+                .toList();
+        return new Command(name, arguments, description, options, whole, action);
+    }
+
+    /** Returns the name with its arguments, such as {@code db show TENANT/DB}. */
+    String synopsis() {
+        return (name + " " + arguments).strip();
     }
 
     List<String> argumentNames() {
         return arguments.isEmpty() ? List.of() : Arrays.asList(arguments.split(" "));
     }
 
-    /** Whether all after its first argument belongs to another program. */
+    /** Whether the words after its first argument belong to another program. */
     boolean passesOn() {
         return arguments.endsWith("...]");
     }

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Finds the command that was meant among all there are, and runs it or says what it takes. */
+/** Finds the command that a command line names, and runs it or prints its help. */
 final class CommandLine {
 
     private final List<Command> commands;
@@ -22,31 +24,15 @@ final class CommandLine {
             words.removeFirst();
             help = true;
         }
-        if (words.isEmpty()) {
-            caller.out().print(Help.all(commands));
-            return;
-        }
         Optional<Command> found = find(words);
         if (found.isEmpty()) {
-            String group = words.getFirst();
-            List<Command> members = commands.stream()
-                    .filter(c -> c.name().startsWith(group + " "))
-                    .toList();
-            if (members.isEmpty()) {
-                throw Failure.wrongCall("'%s' is no command: 'spg99 --help' lists them".formatted(group));
+            refuseUnknownOptions(before);
+            if (words.isEmpty()) {
+                caller.out().print(Help.all(commands));
+            } else {
+                onNoCommand(words, help || words.contains("--help") || words.contains("-h"), caller);
             }
-            if (help || words.contains("--help") || words.contains("-h")) {
-                caller.out().print(Help.group(members));
-                return;
-            }
-            throw Failure.wrongCall((words.size() == 1 ? "%s what? %s" : "%s can %s")
-                    .formatted(
-                            group,
-                            String.join(
-                                    ", ",
-                                    members.stream()
-                                            .map(c -> c.name().substring(group.length() + 1))
-                                            .toList())));
+            return;
         }
         Command command = found.get();
         List<String> rest = words.subList(command.name().split(" ").length, words.size());
@@ -60,7 +46,70 @@ final class CommandLine {
         command.action().run(call);
     }
 
-    /** Options of every command may also stand before its name. */
+    /** After a mistyped option, its value would be reported as an unknown command. */
+    private static void refuseUnknownOptions(List<String> leading) {
+        List<String> known = Stream.concat(
+                        Command.COMMON.stream().flatMap(option -> option.names().stream()), Stream.of("--version"))
+                .toList();
+        for (String word : leading) {
+            String name = word.replaceFirst("=.*", "");
+            if (name.startsWith("--") && !known.contains(name)) {
+                Optional<String> meant = Spelling.nearest(name, known.stream());
+                if (meant.isPresent()) {
+                    throw Failure.wrongCall("unknown option %s; did you mean %s?".formatted(name, meant.get()));
+                }
+            }
+        }
+    }
+
+    /** Prints the help of a group such as {@code db}, or fails with the commands that the user may have meant. */
+    private void onNoCommand(List<String> words, boolean help, Caller caller) {
+        String group = words.getFirst();
+        List<Command> members = commands.stream()
+                .filter(command -> command.name().startsWith(group + " "))
+                .toList();
+        if (members.isEmpty()) {
+            throw unknownCommand(group, similarTo(group), "'spg99 --help' lists the commands");
+        }
+        List<String> verbs = members.stream()
+                .map(command -> command.name().substring(group.length() + 1))
+                .toList();
+        if (words.size() > 1 && !words.get(1).startsWith("-")) {
+            String verb = words.get(1);
+            List<String> meant = Spelling.nearest(verb, verbs.stream()).map(near -> group + " " + near).stream()
+                    .toList();
+            throw unknownCommand(group + " " + verb, meant, "use one of " + String.join(", ", verbs));
+        }
+        if (!help) {
+            throw Failure.wrongCall("'spg99 %s' needs a command: %s".formatted(group, String.join(", ", verbs)));
+        }
+        caller.out().print(Help.group(group, members));
+    }
+
+    /** Returns the commands whose second word this is, such as {@code db show}, or else the nearest first word. */
+    private List<String> similarTo(String word) {
+        List<String> names = Stream.concat(
+                        commands.stream()
+                                .filter(command -> !command.description().isEmpty())
+                                .map(Command::name),
+                        Stream.concat(Help.PLATFORM.stream().map(List::getFirst), Stream.of("help", "--version")))
+                .toList();
+        List<String> withoutGroup =
+                names.stream().filter(name -> name.endsWith(" " + word)).toList();
+        return withoutGroup.isEmpty()
+                ? Spelling.nearest(word, names.stream().map(name -> name.replaceFirst(" .*", ""))).stream()
+                        .toList()
+                : withoutGroup;
+    }
+
+    private static Failure unknownCommand(String typed, List<String> meant, String otherwise) {
+        String advice = meant.isEmpty()
+                ? otherwise
+                : meant.stream().collect(Collectors.joining("' or 'spg99 ", "did you mean 'spg99 ", "'?"));
+        return Failure.wrongCall("unknown command '%s'; %s".formatted(typed, advice));
+    }
+
+    /** The common options may also stand before the command's name. */
     private static List<String> takeCommonOptions(List<String> words) {
         List<String> options = new ArrayList<>();
         while (!words.isEmpty() && words.getFirst().startsWith("-")) {
@@ -76,7 +125,7 @@ final class CommandLine {
         return options;
     }
 
-    /** One whose name has two words is found by both. */
+    /** Returns the command whose name the words start with. */
     Optional<Command> find(List<String> words) {
         return commands.stream()
                 .filter(command -> {

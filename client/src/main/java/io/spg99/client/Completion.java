@@ -16,18 +16,19 @@ final class Completion {
 
     static Command command() {
         return Command.of(
-                "completion",
-                "bash|zsh|fish",
-                "Prints what makes the Tab key complete: source <(spg99 completion bash)",
-                call -> {
-                    String script = script(call.argument(0));
-                    call.output()
-                            .text(
-                                    script,
-                                    Json.object()
-                                            .with("shell", call.argument(0))
-                                            .with("script", script));
-                });
+                        "completion",
+                        "bash|zsh|fish",
+                        "Print a tab completion script, for your shell to source.",
+                        call -> {
+                            String script = script(call.argument(0));
+                            call.output()
+                                    .text(
+                                            script,
+                                            Json.object()
+                                                    .with("shell", call.argument(0))
+                                                    .with("script", script));
+                        })
+                .examples("bash");
     }
 
     private static String script(String shell) {
@@ -63,7 +64,7 @@ final class Completion {
                     end
                     complete -c spg99 -f -a '(__spg99)'
                     """;
-            default -> throw Failure.wrongCall("'%s' is no shell known here: bash, zsh or fish".formatted(shell));
+            default -> throw Failure.wrongCall("unknown shell '%s': use bash, zsh or fish".formatted(shell));
         };
     }
 
@@ -132,7 +133,7 @@ final class Completion {
                         : call.api().all(Api.path("v2", "tenants", last.substring(0, slash), "dbs")).stream()
                                 .map(database -> database.at("tenant/name").text());
             }
-            case "PROFILE" -> Stream.of("L1", "L2", "L3", "L4", "L5");
+            case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };
     }

@@ -20,52 +20,72 @@ final class DatabaseCommands {
         "LAST USED=last_used_at"
     };
 
+    private static final String WATCH = "Refresh the output after each change, until Ctrl-C.";
+
     private DatabaseCommands() {}
 
     static List<Command> all() {
         return List.of(
-                Command.of("db list", "[TENANT]", "Lists databases: of one tenant, or all.", DatabaseCommands::list)
-                        .option("--state STATE", "Only those in this state: stopped, ready, error …")
-                        .option("--watch", "Again whenever something has changed, until Ctrl-C."),
+                Command.of("db list", "[TENANT]", "List all databases, or those of one tenant.", DatabaseCommands::list)
+                        .option("--state STATE", "List only databases in this state, such as stopped, ready or error.")
+                        .option("--watch", WATCH)
+                        .examples("", "acme --state ready"),
                 settable(waiting(Command.of(
-                        "db create",
-                        "TENANT/DB",
-                        "Makes a database. It starts when it is used.",
-                        DatabaseCommands::create))),
-                Command.of("db show", "TENANT/DB", "All that is known of a database.", DatabaseCommands::show)
-                        .option("--watch", "Again whenever something has changed, until Ctrl-C."),
+                                "db create",
+                                "TENANT/DB",
+                                "Create a database. It starts at the first connection.",
+                                DatabaseCommands::create)))
+                        .examples("acme/shop", "acme/shop --size L2 --idle-timeout 10m"),
+                Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
+                        .option("--watch", WATCH)
+                        .examples("acme/shop", "acme/shop -o json"),
                 settable(waiting(Command.of(
-                        "db set",
-                        "TENANT/DB",
-                        "Changes settings, without dropping a connection.",
-                        DatabaseCommands::set))),
-                waiting(Command.of("db start", "TENANT/DB", "Starts it before it is used.", DatabaseCommands::start)),
+                                "db set",
+                                "TENANT/DB",
+                                "Change the settings of a database. Clients stay connected.",
+                                DatabaseCommands::set)))
+                        .examples("acme/shop --idle-timeout 1h", "acme/shop --autoscale on --max-profile L3"),
                 waiting(Command.of(
-                        "db stop", "TENANT/DB", "Stops it; the next connection wakes it.", DatabaseCommands::stop)),
+                                "db start",
+                                "TENANT/DB",
+                                "Wake a database without connecting to it.",
+                                DatabaseCommands::start))
+                        .examples("acme/shop --wait"),
                 waiting(Command.of(
-                        "db scale",
-                        "TENANT/DB PROFILE",
-                        "Gives it another size while it runs: L1 … L5.",
-                        DatabaseCommands::scale)),
+                                "db stop",
+                                "TENANT/DB",
+                                "Stop a database. The next connection wakes it.",
+                                DatabaseCommands::stop))
+                        .examples("acme/shop --wait"),
                 waiting(Command.of(
-                                "db delete", "TENANT/DB", "Deletes it and all that it holds.", DatabaseCommands::delete)
-                        .option("--force", "Even while it is used.")
-                        .option("-y, --yes", "Do not ask.")));
+                                "db scale",
+                                "TENANT/DB PROFILE",
+                                "Change the size of a database. Clients stay connected.",
+                                DatabaseCommands::scale))
+                        .examples("acme/shop L2 --wait"),
+                waiting(Command.of(
+                                        "db delete",
+                                        "TENANT/DB",
+                                        "Delete a database and all its data.",
+                                        DatabaseCommands::delete)
+                                .option("--force", "Delete it even if clients are connected.")
+                                .option("-y, --yes", "Do not ask for confirmation."))
+                        .examples("acme/shop", "acme/shop --force --yes"));
     }
 
     private static Command settable(Command command) {
-        return command.option("--size PROFILE", "L1 … L5.")
-                .option("--idle-timeout TIME", "When it stops if nobody uses it: 30s, 5m, 1h, never.")
-                .option("--min-profile PROFILE", "The smallest that the autoscaler may choose (default: the size).")
-                .option("--max-profile PROFILE", "The largest that the autoscaler may choose (default: L5).")
-                .option("--autoscale on|off", "Whether its size follows its load.")
-                .option("--pool-mode transaction|session", "How clients share its connections.");
+        return command.option("--size PROFILE", "The size of the database.")
+                .option("--idle-timeout TIME", "Stop the database after this long without use: 30s, 5m, 1h, never.")
+                .option("--min-profile PROFILE", "The smallest size for autoscaling (default: the size).")
+                .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
+                .option("--autoscale on|off", "Whether the size follows the load.")
+                .option("--pool-mode transaction|session", "How long a client keeps a server connection.");
     }
 
     private static Command waiting(Command command) {
-        return command.option("--wait", "Return when it is done; exit code 5 if it takes too long.")
-                .option("--timeout TIME", "How long --wait waits (default: 60s).")
-                .option("--watch", "As --wait, and tells each change meanwhile.");
+        return command.option("--wait", "Wait until the operation is complete; exit code 5 on timeout.")
+                .option("--timeout TIME", "The time limit of --wait (default: 60s).")
+                .option("--watch", "Like --wait, and print each change of state.");
     }
 
     private static void list(Call call) {
@@ -79,7 +99,7 @@ final class DatabaseCommands {
             call.caller()
                     .say("No database on " + call.api().server().url()
                             + state.map(word -> " is " + word).orElse("")
-                            + ". 'spg99 db create TENANT/DB' makes one.");
+                            + ". 'spg99 db create TENANT/DB' creates one.");
         }
     }
 
@@ -108,7 +128,7 @@ final class DatabaseCommands {
                             option.substring(2).replace('-', '_'),
                             option.equals("--pool-mode") ? value : value.toUpperCase(Locale.ROOT)));
         }
-        // What is no duration is for the server to judge: 'never', and what is wrong.
+        // Other values go to the server unchanged: it accepts 'never' and refuses the rest.
         call.value("--idle-timeout")
                 .ifPresent(text -> settings.with(
                         "idle_timeout",
@@ -123,7 +143,7 @@ final class DatabaseCommands {
                 .post(
                         Api.path("v2", "tenants", name.tenant(), "dbs"),
                         settings(call).with("name", name.database()));
-        call.caller().say("Made %s. 'spg99 psql %s' opens it.".formatted(name, name));
+        call.caller().say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
         sayLimits(call, made);
         finish(call, made, database -> !database.get("state").text().equals("creating"));
     }
@@ -131,9 +151,12 @@ final class DatabaseCommands {
     private static void show(Call call) {
         String path = call.database().path();
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> output.one(call.api().get(path)));
+            Watch.untilInterrupted(
+                    call,
+                    output ->
+                            DatabaseSummary.printWithDetails(output, call.api().get(path)));
         }
-        call.output().one(call.api().get(path));
+        DatabaseSummary.printWithDetails(call.output(), call.api().get(path));
     }
 
     private static void set(Call call) {
@@ -160,7 +183,7 @@ final class DatabaseCommands {
         String min = database.get("min_profile").text();
         String max = database.get("max_profile").text();
         String range = min.equals(max)
-                ? "Autoscaling has no room: %s stays at %s.".formatted(call.database(), min)
+                ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(call.database(), min)
                 : "Autoscaling keeps %s between %s and %s.".formatted(call.database(), min, max);
         call.caller().say(range + " --min-profile and --max-profile change that.");
     }
@@ -196,13 +219,13 @@ final class DatabaseCommands {
     }
 
     private static void finish(Call call, Json accepted, Predicate<Json> done) {
-        call.output().one(Watch.wanted(call) ? Watch.database(call, accepted, done) : accepted);
+        DatabaseSummary.print(call.output(), Watch.wanted(call) ? Watch.database(call, accepted, done) : accepted);
     }
 
     private static void delete(Call call) {
         DatabaseName name = call.database();
         Json database = call.api().get(name.path());
-        call.confirm("Delete database %s on %s and all that it holds?"
+        call.confirm("Delete database %s on %s and all its data?"
                 .formatted(name, call.api().server().url()));
         String force = call.has("--force") ? "true" : "";
         Json deleted = call.api().call("DELETE", Api.query(name.path(), "force", force), Json.NULL);

@@ -6,8 +6,8 @@ record DatabaseName(String tenant, String database) {
     static DatabaseName parse(String text) {
         String[] parts = text.split("/", -1);
         if (parts.length != 2 || parts[0].isBlank() || parts[1].isBlank()) {
-            throw Failure.wrongCall(
-                    "'%s' names no database: write TENANT/DATABASE, as 'spg99 db list' shows them".formatted(text));
+            throw Failure.wrongCall("'%s' is not a database name: write TENANT/DATABASE, as 'spg99 db list' shows them"
+                    .formatted(text));
         }
         return new DatabaseName(parts[0], parts[1]);
     }

@@ -32,7 +32,6 @@ record DesiredState(List<Tenant> tenants) {
             List.of("size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode");
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
-    private static final Pattern PROFILE = Pattern.compile("L[1-5]");
 
     /** The Gateway's admin console has this database name. */
     private static final String RESERVED = "spg99";
@@ -119,7 +118,7 @@ record DesiredState(List<Tenant> tenants) {
                 if (database.name().equals(RESERVED)) {
                     throw wrong(
                             database.line(),
-                            "'%s' is the name of the admin console: choose another".formatted(RESERVED));
+                            "'%s' is reserved for the admin console: choose another".formatted(RESERVED));
                 }
                 found.add(new Database(database.name(), settings(database.content())));
             }
@@ -144,12 +143,13 @@ record DesiredState(List<Tenant> tenants) {
             if (!NAME.matcher(entry.name()).matches()) {
                 throw wrong(
                         entry.line(),
-                        "'%s' cannot name a %s: a letter or _ comes first, then letters, digits, _ and $, at most 63"
+                        "'%s' cannot name a %s: use up to 63 letters, digits, _ and $, and start with a letter or _"
                                 .formatted(entry.name(), kind));
             }
             Integer before = lines.put(entry.name(), entry.line());
             if (before != null) {
-                throw wrong(entry.line(), "%s '%s' is in line %d already".formatted(kind, entry.name(), before));
+                throw wrong(
+                        entry.line(), "%s '%s' is already defined in line %d".formatted(kind, entry.name(), before));
             }
         }
         return entries;
@@ -242,7 +242,7 @@ record DesiredState(List<Tenant> tenants) {
             }
             default -> {
                 String profile = text.toUpperCase(Locale.ROOT);
-                require(PROFILE.matcher(profile).matches(), line, field, "L1, L2, L3, L4 or L5", text);
+                require(Size.named(profile).isPresent(), line, field, Size.choices(), text);
                 yield Json.of(profile);
             }
         };
@@ -262,14 +262,15 @@ record DesiredState(List<Tenant> tenants) {
                 String field = text(pair.getKeyNode()).replace('-', '_');
                 int line = line(pair.getKeyNode());
                 if (!known.contains(field)) {
-                    throw wrong(line, "unknown field '%s': there are %s".formatted(field, String.join(", ", known)));
+                    throw wrong(
+                            line, "unknown field '%s': valid fields are %s".formatted(field, String.join(", ", known)));
                 }
                 if (fields.put(field, pair.getValueNode()) != null) {
                     throw wrong(line, "field '%s' is given twice".formatted(field));
                 }
             }
         } else if (!(node instanceof ScalarNode) || known.size() == 1) {
-            throw wrong(line(node), "here must be fields: " + String.join(", ", known));
+            throw wrong(line(node), "expected the fields " + String.join(", ", known));
         }
         return fields;
     }
@@ -282,7 +283,7 @@ record DesiredState(List<Tenant> tenants) {
         if (node instanceof ScalarNode scalar) {
             return scalar.getValue();
         }
-        throw wrong(line(node), "here must be one word");
+        throw wrong(line(node), "expected a single value");
     }
 
     private static int line(Node node) {

@@ -16,8 +16,10 @@ import java.util.stream.Stream;
 record Dsn(String uri, String host, int port, String user, String password, String database, Optional<Path> ca) {
 
     static Command command() {
-        return Command.of("dsn", "TENANT/DB", "Prints how to connect, password included.", Dsn::print)
-                .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "For whom (default: uri).");
+        return Command.of(
+                        "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
+                .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
+                .examples("acme/shop", "acme/shop --as jdbc");
     }
 
     /** @throws Failure if there is no such database */
@@ -103,7 +105,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
         };
     }
 
-    /** Its sslmode=require checks certificates, other than that of every other program, unless it is told to do as they do. */
+    /** Unlike libpq, node-postgres verifies the certificate with sslmode=require, unless uselibpqcompat is set. */
     private String node() {
         return """
                 import pg from "pg";
@@ -159,7 +161,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
         String environment = Stream.concat(variables(), checked)
                 .map(pair -> "export " + quoted(pair) + "\n")
                 .collect(Collectors.joining());
-        // They would lead elsewhere.
+        // These two variables would override the host.
         return SCRIPT + "unset PGHOSTADDR PGSERVICE\n" + environment + "exec "
                 + Stream.concat(Stream.of(program), arguments.stream())
                         .map(Dsn::quoted)
@@ -167,7 +169,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 + "\n";
     }
 
-    /** How the launcher knows it from help. */
+    /** The launcher tells a script from a help page by this first line. */
     private static final String SCRIPT = "# spg99 runs this\n";
 
     private static String quoted(String word) {

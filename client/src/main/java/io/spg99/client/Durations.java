@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /** Durations as people type them. */
 final class Durations {
 
-    static final String RULE = "a duration is like 30s, 5m, 1h30m or 2d, or a number of seconds";
+    static final String RULE = "must be a duration such as 30s, 5m, 1h30m or 2d, or a number of seconds";
 
     private static final Pattern FORM = Pattern.compile("(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
             + "(?:(\\d{1,5}) ?(?:d|days?) ?)?"

@@ -21,11 +21,10 @@ final class Events {
     private Events() {}
 
     static Command command() {
-        return Command.of("events", "", "What has happened to databases.", Events::run)
-                .option("-f, --follow", "Go on with what happens from now on, until Ctrl-C.")
-                .option(
-                        "--since TIME",
-                        "From then on: a date, a time, or how long ago (default: 1h; with --follow: now).");
+        return Command.of("events", "", "Show the state changes of databases.", Events::run)
+                .option("-f, --follow", "Keep printing new events, until Ctrl-C.")
+                .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h; with --follow: now).")
+                .examples("--since 10m", "--follow");
     }
 
     private static void run(Call call) {

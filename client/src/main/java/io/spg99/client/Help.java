@@ -1,53 +1,70 @@
 package io.spg99.client;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
-/** What {@code --help} prints. */
+/** The pages that {@code --help} prints. */
 final class Help {
 
-    /** Those that run a platform, or measure one: the launcher gives them to its program. */
+    /** The commands that run or test a platform. The launcher passes them to the server program. */
     static final List<List<String>> PLATFORM = List.of(
-            List.of("dev", "Runs the whole platform in one process on local directories."),
-            List.of("node", "Runs one member of a cluster on this machine."),
-            List.of("join", "Makes this machine a node of a platform, before 'node' runs."),
-            List.of("config", "'config check FILE' says whether 'node' accepts its file, or which line is wrong."),
-            List.of("bench", "Measures a platform."),
-            List.of("verify", "Looks for orders of events that break a rule."));
+            List.of("dev", "Run the whole platform in one process on local directories."),
+            List.of("node", "Run one node of a cluster on this machine."),
+            List.of("join", "Join this machine to a cluster, before 'node' first runs."),
+            List.of("config", "Check the settings file of a node: 'config check FILE'."),
+            List.of("bench", "Run a benchmark."),
+            List.of("verify", "Check the WAL protocol in a simulation."));
+
+    private static final List<String> FIRST_STEPS =
+            List.of("spg99 db create demo/shop", "spg99 psql demo/shop", "spg99 dsn demo/shop");
 
     private Help() {}
 
     static String all(List<Command> commands) {
-        return "Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17.\n\nRunning it:\n"
+        return "Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17.\n\nRun a platform:\n"
                 + table(PLATFORM)
-                + "\nUsing it:\n"
+                + "\nUse a platform:\n"
                 + table(rows(commands))
-                + "\n"
-                + "Every command of the second list has -o table|json|yaml and --profile NAME. Run 'spg99 COMMAND --help'\n"
-                + "for the options of one.\n"
-                + "Exit codes: 0 done, 1 failed, 2 called wrongly, 4 not allowed, 5 --wait took too long.\n";
+                + examples(FIRST_STEPS)
+                + "\nThe commands of the second list take -o table|json|yaml and --profile NAME.\n"
+                + "Run 'spg99 COMMAND --help' for the options of a command.\n"
+                + "Exit codes: 0 success, 1 failure, 2 invalid call, 4 permission denied, 5 --wait timed out.\n";
     }
 
-    static String group(List<Command> commands) {
-        return table(rows(commands));
+    static String group(String name, List<Command> members) {
+        return "Usage: spg99 %s COMMAND\n\n".formatted(name)
+                + table(rows(members))
+                + examples(members.stream()
+                        .flatMap(command -> command.examples().stream().limit(1))
+                        .toList());
     }
 
     private static List<List<String>> rows(List<Command> commands) {
         return commands.stream()
                 .filter(command -> !command.description().isEmpty())
-                .map(command -> List.of((command.name() + " " + command.arguments()).strip(), command.description()))
+                .map(command -> List.of(command.synopsis(), command.description()))
                 .toList();
     }
 
     static String of(Command command) {
-        List<List<String>> options = new ArrayList<>();
-        Stream<Command.Option> own = command.passesOn()
-                ? command.allOptions().filter(option -> !option.name().equals("--output"))
-                : command.allOptions();
-        own.forEach(option -> options.add(List.of(option.form(), option.description())));
-        return ("Usage: spg99 " + command.name() + " " + command.arguments()).strip() + "\n" + command.description()
-                + "\n\n" + table(options);
+        List<List<String>> options = command.allOptions()
+                .filter(option -> !command.passesOn() || !option.name().equals("--output"))
+                .map(option -> List.of(option.form(), option.description()))
+                .toList();
+        return "Usage: spg99 %s\n%s\n\n".formatted(command.synopsis(), command.description())
+                + table(options)
+                + (takesSize(command) ? "\nPROFILE is a size. The defaults are:\n" + table(Size.rows()) : "")
+                + examples(command.examples());
+    }
+
+    private static boolean takesSize(Command command) {
+        return command.argumentNames().contains("PROFILE")
+                || command.options().stream().anyMatch(option -> option.value().equals("PROFILE"));
+    }
+
+    private static String examples(List<String> lines) {
+        return lines.isEmpty()
+                ? ""
+                : "\nExamples:\n" + table(lines.stream().map(List::of).toList());
     }
 
     private static String table(List<List<String>> rows) {

@@ -12,17 +12,23 @@ final class KeyCommands {
 
     static List<Command> all() {
         return List.of(
-                Command.of("key list", "", "Lists API keys, without their secrets.", KeyCommands::list),
+                Command.of("key list", "", "List the API keys, without their secrets.", KeyCommands::list)
+                        .examples(""),
                 Command.of(
                                 "key create",
                                 "NAME",
-                                "Makes an API key, and prints its secret this once.",
+                                "Create an API key and print its secret, which is shown only once.",
                                 KeyCommands::create)
-                        .option("--tenant TENANT", "A key for this tenant only.")
-                        .option("--can WORDS", "What it may do but look, with commas: " + PERMISSIONS + "; or all.")
-                        .option("--expires TIME", "When it ends: a date, a time, or a duration like 30d."),
-                Command.of("key revoke", "ID", "Ends an API key at once.", KeyCommands::revoke)
-                        .option("-y, --yes", "Do not ask."));
+                        .option("--tenant TENANT", "Limit the key to this tenant.")
+                        .option(
+                                "--can WORDS",
+                                "Its permissions, separated by commas: " + PERMISSIONS
+                                        + "; or all (default: read-only).")
+                        .option("--expires TIME", "When it expires: a date, a time, or a duration such as 30d.")
+                        .examples("monitoring", "ci --tenant acme --can create_db,delete --expires 30d"),
+                Command.of("key revoke", "ID", "Revoke an API key immediately.", KeyCommands::revoke)
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .examples("\"$KEY_ID\""));
     }
 
     private static void list(Call call) {

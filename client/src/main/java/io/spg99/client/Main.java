@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** {@code spg99 COMMAND}, for every command that talks to a platform; those that run one are the platform's own. */
+/** The entry point of the commands that call a running platform. The server program has those that run one. */
 public final class Main {
 
     private Main() {}
@@ -23,7 +23,7 @@ public final class Main {
                 new PrintStream(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8),
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
                 Optional.ofNullable(System.console()));
-        // Not exit: nothing here is to be waited for, or to be put in order.
+        // Halting is faster than exiting, and there is nothing to wait for or to clean up.
         Runtime.getRuntime().halt(run(List.of(arguments), caller));
     }
 

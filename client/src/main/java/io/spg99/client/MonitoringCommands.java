@@ -14,10 +14,10 @@ final class MonitoringCommands {
 
     private static final String DEFAULT_SINCE = "1h";
 
-    /** The most lines that the API gives at once. */
+    /** The API's largest page of log lines. */
     private static final int LOG_PAGE = 1000;
 
-    /** Of a statement in a table: the other forms have all of it. */
+    /** A table shortens statements to this length. JSON and YAML do not. */
     private static final int SHORT = 80;
 
     private static final String[] RUNNING = {
@@ -33,17 +33,24 @@ final class MonitoringCommands {
     static List<Command> all() {
         return List.of(
                 Command.of(
-                        "top",
-                        "[TENANT/DB]",
-                        "The databases that are awake, or one's newest figures; on a terminal again and again.",
-                        MonitoringCommands::top),
-                Command.of("queries", "TENANT/DB", "Statements, and what they took.", MonitoringCommands::queries)
-                        .option("--running", "Those that run now.")
-                        .option("--cancel ID", "Ends the one with this id that runs."),
-                Command.of("logs", "TENANT/DB", "What its server has logged.", MonitoringCommands::logs)
-                        .option("-f, --follow", "Go on with what comes, until Ctrl-C.")
-                        .option("--grep TEXT", "Only lines with this text.")
-                        .option("--since TIME", "From then on: a date, a time, or how long ago (default: 1h)."));
+                                "top",
+                                "[TENANT/DB]",
+                                "Show the awake databases, or the load of one. A terminal keeps refreshing.",
+                                MonitoringCommands::top)
+                        .examples("", "acme/shop"),
+                Command.of(
+                                "queries",
+                                "TENANT/DB",
+                                "Show the statements that took the most time.",
+                                MonitoringCommands::queries)
+                        .option("--running", "Show the running statements instead.")
+                        .option("--cancel ID", "Cancel the running statement with this ID.")
+                        .examples("acme/shop", "acme/shop --running"),
+                Command.of("logs", "TENANT/DB", "Show the log of a database.", MonitoringCommands::logs)
+                        .option("-f, --follow", "Keep printing new lines, until Ctrl-C.")
+                        .option("--grep TEXT", "Show only lines that contain this text.")
+                        .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h).")
+                        .examples("acme/shop --follow", "acme/shop --since 2d --grep deadlock"));
     }
 
     private static void top(Call call) {
@@ -60,7 +67,7 @@ final class MonitoringCommands {
             if (newest.isPresent()) {
                 output.one(output.isTable() ? readable(newest.get(), metrics) : newest.get());
             } else if (output.isTable()) {
-                output.text("asleep for 15 minutes at least", Json.object());
+                output.text("asleep for at least 15 minutes", Json.object());
             } else {
                 output.one(Json.object());
             }
@@ -76,7 +83,7 @@ final class MonitoringCommands {
         }
     }
 
-    /** The last step that is over, as the one that runs is not whole yet; else the one that there is. */
+    /** Returns the last complete step, or the current one if there is no other. */
     private static Optional<Json> newest(Json metrics) {
         List<Json> steps = rows(metrics);
         Instant running =
@@ -87,19 +94,19 @@ final class MonitoringCommands {
                 .or(() -> steps.isEmpty() ? Optional.empty() : Optional.of(steps.getLast()));
     }
 
-    /** Use beside its limit, and rates. */
+    /** Turns counters into rates, and shows each value beside its limit. */
     private static Json readable(Json step, Json metrics) {
         double seconds = metrics.get("step_seconds").number();
         return Json.object()
                 .with("at", step.get("at"))
                 .with("profile", step.get("profile"))
-                .with("processors", of(rate(step, "cpu_seconds", seconds), number(step, "cpu_limit")))
+                .with("CPU", of(rate(step, "cpu_seconds", seconds), number(step, "cpu_limit")))
                 .with("memory", of(bytes(step, "memory_bytes"), bytes(step, "memory_limit_bytes")))
                 .with("connections", number(step, "connections"))
                 .with(
                         "server connections",
                         of(number(step, "server_connections"), number(step, "server_connections_limit")))
-                .with("clients that wait", number(step, "pool_queue"))
+                .with("waiting clients", number(step, "pool_queue"))
                 .with("transactions/s", rate(step, "transactions", seconds))
                 .with("rollbacks/s", rate(step, "rollbacks", seconds))
                 .with("buffer reads/s", rate(step, "buffer_reads", seconds))

@@ -25,12 +25,12 @@ final class Preflight {
 
     private static void checkRights(Api api, Json key, Change change) {
         if (change.kind() == Kind.CREATE_TENANT && key.get("scope").text().equals("tenant")) {
-            throw api.forbidden("this API key is only for tenant '%s'"
+            throw api.forbidden("this API key is limited to tenant '%s'"
                             .formatted(key.get("tenant").text()))
                     .about(change.title());
         }
         if (!key.get("permissions").items().contains(Json.of(change.kind().permission))) {
-            throw api.forbidden("this API key may not do that: use one with " + change.kind().permission)
+            throw api.forbidden("this API key lacks a permission: use one with " + change.kind().permission)
                     .about(change.title());
         }
     }
@@ -54,9 +54,8 @@ final class Preflight {
         long limit = (long) usage.get("limits").get(what).number();
         long existing = (long) api.get(list + "?limit=1").get("total").number();
         if (added > 0 && existing + added > limit) {
-            throw Failure.failed(
-                    "the plan %s limits %s to %d, and the file would make them %d: delete some, or change the plan"
-                            .formatted(usage.get("plan").text(), what, limit, existing + added));
+            throw Failure.failed("the plan %s limits %s to %d, but the file needs %d: delete some, or change the plan"
+                    .formatted(usage.get("plan").text(), what, limit, existing + added));
         }
     }
 

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code spg99 login}, {@code logout}, {@code profile …}. An API key never comes as an argument: those are seen by everybody. */
+/** {@code spg99 login}, {@code logout}, {@code profile …}. An API key is never an argument, because all
+ * users of the machine can see arguments. */
 final class ProfileCommands {
 
     private ProfileCommands() {}
@@ -17,15 +18,20 @@ final class ProfileCommands {
                 Command.of(
                                 "login",
                                 "URL",
-                                "Remembers a server and an API key, which is asked for or read from standard input.",
+                                "Save a server and its API key, from a prompt or standard input.",
                                 ProfileCommands::login)
                         .option("--key-file FILE", "Read the key from a file.")
-                        .option("--ca FILE", "The platform's own certificate authority, which vouches for the server.")
-                        .option("--name NAME", "What to call the server (default: its host)."),
-                Command.of("logout", "[NAME]", "Forgets a server and its key.", ProfileCommands::remove),
-                Command.of("profile list", "", "Lists the servers that are remembered.", ProfileCommands::list),
-                Command.of("profile show", "[NAME]", "A server, without its key.", ProfileCommands::show),
-                Command.of("profile remove", "NAME", "Forgets a server and its key.", ProfileCommands::remove));
+                        .option("--ca FILE", "The certificate of the platform's CA, to verify the server.")
+                        .option("--name NAME", "The name under which to save the server (default: its host).")
+                        .examples("https://db1.example.com:8443 --ca ca.crt --name prod"),
+                Command.of("logout", "[NAME]", "Remove a saved server and its key.", ProfileCommands::remove)
+                        .examples("prod"),
+                Command.of("profile list", "", "List the saved servers.", ProfileCommands::list)
+                        .examples(""),
+                Command.of("profile show", "[NAME]", "Show a saved server, without its key.", ProfileCommands::show)
+                        .examples("prod"),
+                Command.of("profile remove", "NAME", "Remove a saved server and its key.", ProfileCommands::remove)
+                        .examples("prod"));
     }
 
     private static void login(Call call) throws IOException {
@@ -33,14 +39,14 @@ final class ProfileCommands {
         String host = URI.create(url).getHost();
         String name = call.value("--name").or(() -> call.value("--profile")).orElse(host.replaceAll("[\\[\\]:]", ""));
         if (url.startsWith("http://") && !host.matches("localhost|127\\..*|\\[::1]")) {
-            call.caller().say("%s is not encrypted: whoever is between can read the key".formatted(url));
+            call.caller().say("%s is not encrypted: the key can be read on the network".formatted(url));
         }
         Optional<Path> ca = call.value("--ca")
                 .map(file ->
                         call.caller().directory().resolve(file).toAbsolutePath().normalize());
-        // Of a platform that vouches for its API it is the Gateway's, too.
+        // The CA that signed the API's certificate has also signed the Gateway's.
         Server server = new Server(url, key(call, url), ca, ca, "the command line", keyOrigin(call));
-        // A key that does not work is better found out now.
+        // Check the key before it is saved.
         new Api(server, call.command()).get("/v2/tenants?limit=1");
         Profiles.of(call.caller()).save(name, server);
         call.caller().say("Logged in. 'spg99 --profile %s …' uses %s.".formatted(name, url));
@@ -82,7 +88,7 @@ final class ProfileCommands {
                 .toList();
         call.output().list(rows, "PROFILE=name", "URL=url");
         if (rows.isEmpty()) {
-            call.caller().say("No server is remembered. 'spg99 login URL' does it.");
+            call.caller().say("No server is saved. 'spg99 login URL' saves one.");
         }
     }
 
@@ -103,14 +109,16 @@ final class ProfileCommands {
         Json gone = described(name, profiles.get(name));
         profiles.remove(name);
         call.output().one(gone);
-        call.caller().say("Forgotten. The key itself is still valid: 'spg99 key revoke' ends it.");
+        call.caller().say("Removed. The key itself stays valid until you run 'spg99 key revoke'.");
     }
 
     private static String onlyName(Profiles profiles) {
         List<String> names = profiles.names();
         if (names.size() != 1) {
             throw Failure.wrongCall(
-                    names.isEmpty() ? "no server is remembered" : "which one? " + String.join(", ", names));
+                    names.isEmpty()
+                            ? "no server is saved"
+                            : "several servers are saved, so name one: " + String.join(", ", names));
         }
         return names.getFirst();
     }

@@ -60,7 +60,9 @@ final class Profiles {
             throw Failure.wrongCall("there is no profile '%s': %s"
                     .formatted(
                             name,
-                            known.isEmpty() ? "'spg99 login URL' makes one" : "there are " + String.join(", ", known)));
+                            known.isEmpty()
+                                    ? "'spg99 login URL' creates one"
+                                    : "the profiles are " + String.join(", ", known)));
         }
         return Server.read(file);
     }
@@ -73,9 +75,10 @@ final class Profiles {
         }
         throw Failure.wrongCall(
                 names.isEmpty()
-                        ? "no server is known here: './spg99 dev' starts one, 'spg99 login URL' remembers one,"
-                                + " SPG99_URL and SPG99_TOKEN name one"
-                        : "which server? Name it with --profile or SPG99_PROFILE: " + String.join(", ", names));
+                        ? "no server is configured: start one with './spg99 dev', save one with 'spg99 login URL',"
+                                + " or set SPG99_URL and SPG99_TOKEN"
+                        : "several servers are saved, so choose one with --profile or SPG99_PROFILE: "
+                                + String.join(", ", names));
     }
 
     void save(String name, Server server) throws IOException {

@@ -5,24 +5,30 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** PostgreSQL's own programs, connected: {@code spg99 psql}, {@code pgbench}, {@code pg_dump}. */
+/** Runs PostgreSQL's client programs on a database: {@code spg99 psql}, {@code pgbench}, {@code pg_dump}. */
 final class ProgramCommands {
 
     private ProgramCommands() {}
 
     static List<Command> all() {
-        return Stream.of("psql", "pgbench", "pg_dump")
-                .map(program -> Command.of(
-                        program,
-                        "TENANT/DB [ARGS...]",
-                        "Runs %s on a database; what follows its name is for %s.".formatted(program, program),
-                        call -> run(call, program)))
-                .toList();
+        return List.of(
+                command("psql").examples("acme/shop", "acme/shop -c 'SELECT now()'"),
+                command("pgbench").examples("acme/shop -i -s 10", "acme/shop -c 8 -T 30"),
+                command("pg_dump").examples("acme/shop -Fc -f shop.dump"));
+    }
+
+    private static Command command(String program) {
+        return Command.of(
+                program,
+                "TENANT/DB [ARGS...]",
+                "Run %s on a database, and pass ARGS to it.".formatted(program),
+                call -> run(call, program));
     }
 
     private static void run(Call call, String program) {
         if (call.has("--output")) {
-            throw Failure.wrongCall("%s prints in its own way: its options come after TENANT/DB".formatted(program));
+            throw Failure.wrongCall(
+                    "--output does not apply to %s: put its own options after TENANT/DB".formatted(program));
         }
         requireInstalled(call.caller(), program);
         call.output().raw(Dsn.of(call).script(program, call.otherArguments()));

@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -15,7 +16,7 @@ final class Refusals {
 
     private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(\\w+)\"|\"(to)\"");
     private static final Pattern SETTING =
-            Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode)\\b");
+            Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode|size(?= too))\\b");
     private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");
     private static final Pattern ROUTE_ADVICE = Pattern.compile("[:;] (?:GET|POST|PUT|PATCH|DELETE) .*");
 
@@ -31,8 +32,10 @@ final class Refusals {
     static String reworded(Command command, String message) {
         String text = message.replace("GET /v2/health says", "'spg99 status' says")
                 .replace("GET /v2/tenants lists", "'spg99 tenant list' lists")
-                .replaceFirst("GET /v2/tenants/([\\w$]+)/dbs/([\\w$]+) tells", "'spg99 db show $1/$2' tells")
-                .replace("must be an array of words", "takes words")
+                .replaceFirst("GET /v2/tenants/([\\w$]+)/dbs/([\\w$]+) ", "'spg99 db show $1/$2' ")
+                .replaceFirst("must be an array (?:of words|with values)", "takes values")
+                .replace("one of " + Arrays.toString(Size.values()), Size.choices())
+                .replace("field \"profile\"", "the size")
                 .replace("nothing at this path", "nothing of that name")
                 .replace("use scope account", "leave out --tenant");
         text = ROUTE_ADVICE.matcher(text).replaceFirst("");
@@ -71,7 +74,7 @@ final class Refusals {
             return "there is no API key with the ID '%s': 'spg99 key list' lists the IDs".formatted(parts.get(3));
         }
         if (message.startsWith("this query is not running") && parts.size() > 7) {
-            return "query '%s' is not running: 'spg99 queries %s/%s --running' lists those that are"
+            return "query '%s' is not running: 'spg99 queries %s/%s --running' lists the running ones"
                     .formatted(parts.get(7), parts.get(3), parts.get(5));
         }
         return message;

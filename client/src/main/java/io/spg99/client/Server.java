@@ -61,7 +61,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
     static String key(String text, String keyOrigin) {
         String key = TextInput.unquoted(text).replaceFirst("^Bearer +", "");
         if (!key.matches("[!-~]{0,%d}".formatted(MAX_KEY_LENGTH))) {
-            throw Failure.wrongCall("what is in %s is no API key: a key is one word".formatted(keyOrigin));
+            throw Failure.wrongCall("%s does not contain an API key: a key is one word".formatted(keyOrigin));
         }
         return key;
     }
@@ -89,12 +89,11 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         Path self = Path.of("/proc/self");
         try {
             if (Files.exists(self) && !Files.getOwner(self).equals(Files.getOwner(file))) {
-                throw Failure.failed(
-                        "%s belongs to %s, not to you: to use it all the same, set SPG99_URL and SPG99_TOKEN"
-                                .formatted(file, Files.getOwner(file).getName()));
+                throw Failure.failed("%s belongs to %s, not to you: to use it anyway, set SPG99_URL and SPG99_TOKEN"
+                        .formatted(file, Files.getOwner(file).getName()));
             }
         } catch (IOException e) {
-            throw Failure.failed("%s cannot be looked at: %s".formatted(file, e.getMessage()));
+            throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
     }
 
@@ -107,7 +106,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
             throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
         if (json.get("api_url").text().isEmpty()) {
-            throw Failure.failed("%s does not say where the server is (api_url)".formatted(file));
+            throw Failure.failed("%s lacks the server's address (api_url)".formatted(file));
         }
         return new Server(
                 checked(json.get("api_url").text()),
@@ -135,16 +134,18 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         try {
             uri = new URI(text);
         } catch (URISyntaxException e) {
-            throw Failure.wrongCall("'%s' is no address: %s".formatted(address, e.getReason()));
+            throw Failure.wrongCall("'%s' is not a valid address: %s".formatted(address, e.getReason()));
         }
         if (uri.getRawUserInfo() != null) {
-            throw Failure.wrongCall("the address must not hold a user or a password: the key is asked for");
+            throw Failure.wrongCall(
+                    "the address must not contain a user or a password: 'spg99 login' prompts for the API key");
         }
         if (uri.getHost() == null
                 || !List.of("http", "https").contains(uri.getScheme())
                 || uri.getRawQuery() != null
                 || uri.getRawFragment() != null) {
-            throw Failure.wrongCall("'%s' is no address: write it like https://spg99.example.com".formatted(address));
+            throw Failure.wrongCall(
+                    "'%s' is not a valid address: use the form https://spg99.example.com".formatted(address));
         }
         return text.replaceAll("/+$", "");
     }

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What concerns the server as a whole: {@code status}, {@code nodes}, {@code console}, {@code usage}, {@code api}. */
+/** The commands for the server as a whole: {@code status}, {@code nodes}, {@code console}, {@code usage}, {@code api}. */
 final class ServerCommands {
 
     private ServerCommands() {}
@@ -17,38 +17,50 @@ final class ServerCommands {
                 Command.of(
                                 "status",
                                 "",
-                                "Whether the platform works; exit code 1 if it does not.",
+                                "Show the platform's health; exit code 1 if it is not ready.",
                                 ServerCommands::status)
-                        .option("--wait", "Until it does; exit code 5 if it takes too long.")
-                        .option("--timeout TIME", "How long --wait waits (default: 60s)."),
+                        .option("--wait", "Wait until it is ready; exit code 5 on timeout.")
+                        .option("--timeout TIME", "The time limit of --wait (default: 60s).")
+                        .examples("", "--wait --timeout 2m"),
                 Command.of(
-                        "nodes",
-                        "",
-                        "The platform's nodes: roles, version, and whether they are there.",
-                        call -> call.output()
-                                .list(
-                                        call.api().get("/v2/nodes").get("items").items(),
-                                        "NAME=name",
-                                        "STATE=state",
-                                        "ROLES=roles",
-                                        "ADDRESS=address",
-                                        "VERSION=version")),
+                                "nodes",
+                                "",
+                                "List the nodes with their state, roles and version.",
+                                call -> call.output()
+                                        .list(
+                                                call.api()
+                                                        .get("/v2/nodes")
+                                                        .get("items")
+                                                        .items(),
+                                                "NAME=name",
+                                                "STATE=state",
+                                                "ROLES=roles",
+                                                "ADDRESS=address",
+                                                "VERSION=version"))
+                        .examples(""),
                 Command.of(
-                        "console",
-                        "",
-                        "Prints where the Console is, for a browser.",
-                        call -> call.output()
-                                .text(
-                                        call.api().server().url() + "/",
-                                        Json.object()
-                                                .with(
-                                                        "console_url",
-                                                        call.api().server().url() + "/"))),
-                Command.of("usage", "", "What was used, by tenant and database.", ServerCommands::usage)
-                        .option("--from TIME", "From then on: a date, a time, or how long ago.")
-                        .option("--to TIME", "Until then; a date means the start of that day."),
-                Command.of("api", "METHOD PATH", "Calls the HTTP API: spg99 api GET /v2/tenants", ServerCommands::api)
-                        .option("-d, --data JSON", "The body; '-' reads it from standard input."));
+                                "console",
+                                "",
+                                "Print the address of the web Console.",
+                                call -> call.output()
+                                        .text(
+                                                call.api().server().url() + "/",
+                                                Json.object()
+                                                        .with(
+                                                                "console_url",
+                                                                call.api()
+                                                                                .server()
+                                                                                .url() + "/")))
+                        .examples(""),
+                Command.of("usage", "", "Show the usage by tenant and database.", ServerCommands::usage)
+                        .option(
+                                "--from TIME",
+                                "The start: a date, a time, or how long ago (default: the first of this month).")
+                        .option("--to TIME", "The end (default: now). A date means the start of that day.")
+                        .examples("", "--from 2026-11-01 --to 2026-12-01"),
+                Command.of("api", "METHOD PATH", "Send any request to the HTTP API.", ServerCommands::api)
+                        .option("-d, --data JSON", "The request body; '-' reads it from standard input.")
+                        .examples("GET /v2/tenants", "POST /v2/tenants -d '{\"name\": \"acme\"}'"));
     }
 
     private static void status(Call call) {
@@ -84,7 +96,7 @@ final class ServerCommands {
         }
     }
 
-    /** It comes with 503 as well, if something is not ready. */
+    /** The server also sends its health with status 503, when it is not ready. */
     private static Json health(Call call) {
         Api.Answer answer = call.api().send("GET", "/v2/health", "");
         if (!answer.text().contains("\"roles\"")) {
@@ -121,16 +133,16 @@ final class ServerCommands {
                 String.format(Locale.ROOT, "%.2f", row.get("cu_hours").number()));
     }
 
-    /** Prints what came, also when it is an error: who uses this wants to see it. */
+    /** Prints the response body, also that of an error. */
     private static void api(Call call) throws IOException {
         String method = call.argument(0).toUpperCase(Locale.ROOT);
         String path = call.argument(1);
         if (!List.of("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS").contains(method)) {
             throw Failure.wrongCall(
-                    "'%s' is no method: write it like spg99 api GET /v2/tenants".formatted(call.argument(0)));
+                    "'%s' is not an HTTP method; for example: spg99 api GET /v2/tenants".formatted(call.argument(0)));
         }
         if (!path.startsWith("/")) {
-            throw Failure.wrongCall("'%s' is no path: it begins with /, like /v2/tenants".formatted(path));
+            throw Failure.wrongCall("'%s' is not a path: it must start with /, as in /v2/tenants".formatted(path));
         }
         String data = call.value("--data").orElse("");
         if (data.equals("-")) {
@@ -144,7 +156,7 @@ final class ServerCommands {
         if (answer.text().stripLeading().startsWith("{")
                 || answer.text().stripLeading().startsWith("[")) {
             Json json = Json.parse(answer.text());
-            // Whatever it is, it has no columns that are known: JSON is what it came as.
+            // The columns of an arbitrary response are unknown, so the table format prints JSON.
             call.output().text(json.pretty(), json);
         } else {
             call.output().text(answer.text(), Json.object().with("text", answer.text()));

@@ -2,7 +2,7 @@ package io.spg99.client;
 
 import java.util.List;
 
-/** {@code spg99 tenant …}. Passwords are printed by {@code credentials} only, so that they do not get into logs by the way. */
+/** {@code spg99 tenant …}. Only {@code credentials} prints passwords, so that they do not end up in logs by accident. */
 final class TenantCommands {
 
     /** The fields that are known to hold no password. A newer server may send it in further ones. */
@@ -12,27 +12,33 @@ final class TenantCommands {
 
     static List<Command> all() {
         return List.of(
-                Command.of("tenant list", "", "Lists tenants.", TenantCommands::list),
+                Command.of("tenant list", "", "List the tenants.", TenantCommands::list)
+                        .examples(""),
                 Command.of(
-                        "tenant create",
-                        "TENANT",
-                        "Makes a tenant: a user, a password, databases.",
-                        TenantCommands::create),
+                                "tenant create",
+                                "TENANT",
+                                "Create a tenant, which owns databases and has a user and password.",
+                                TenantCommands::create)
+                        .examples("acme"),
                 Command.of(
-                        "tenant show",
-                        "TENANT",
-                        "A tenant, without its password.",
-                        call -> call.output().one(call.api().get(path(call)))),
-                Command.of("tenant delete", "TENANT", "Deletes a tenant.", TenantCommands::delete)
-                        .option("--cascade", "With all of its databases.")
-                        .option("-y, --yes", "Do not ask."),
+                                "tenant show",
+                                "TENANT",
+                                "Show a tenant, without its password.",
+                                call -> call.output().one(call.api().get(path(call))))
+                        .examples("acme"),
+                Command.of("tenant delete", "TENANT", "Delete a tenant.", TenantCommands::delete)
+                        .option("--cascade", "Also delete all its databases.")
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .examples("acme", "acme --cascade --yes"),
                 Command.of(
-                        "tenant credentials",
-                        "TENANT",
-                        "User, password and the form of its DSNs.",
-                        call -> call.output().one(call.api().get(path(call) + "/credentials"))),
-                Command.of("tenant rotate", "TENANT", "Gives it a new password.", TenantCommands::rotate)
-                        .option("-y, --yes", "Do not ask."));
+                                "tenant credentials",
+                                "TENANT",
+                                "Show a tenant's user, password and DSN template.",
+                                call -> call.output().one(call.api().get(path(call) + "/credentials")))
+                        .examples("acme"),
+                Command.of("tenant rotate", "TENANT", "Give a tenant a new password.", TenantCommands::rotate)
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .examples("acme"));
     }
 
     private static String path(Call call) {
@@ -44,7 +50,7 @@ final class TenantCommands {
         call.output().list(tenants, "TENANT=name", "USER=pg_user", "STATE=state", "CREATED=created_at");
         if (tenants.isEmpty()) {
             call.caller()
-                    .say("No tenant on " + call.api().server().url() + ". 'spg99 tenant create TENANT' makes one.");
+                    .say("No tenant on " + call.api().server().url() + ". 'spg99 tenant create TENANT' creates one.");
         }
     }
 
@@ -58,7 +64,7 @@ final class TenantCommands {
         Json made = call.api().post("/v2/tenants", Json.object().with("name", name));
         call.output().one(withoutSecrets(made));
         call.caller()
-                .say("'spg99 tenant credentials %s' shows its password, 'spg99 db create %s/DB' makes a database."
+                .say("'spg99 tenant credentials %s' shows its password. 'spg99 db create %s/DB' creates a database."
                         .formatted(name, name));
     }
 

@@ -12,10 +12,11 @@ final class TokenCommands {
         return List.of(Command.of(
                         "token create",
                         "",
-                        "Makes a token with which one machine joins the platform: 'spg99 join' takes it there.",
+                        "Create a token with which 'spg99 join' adds one machine to the cluster.",
                         TokenCommands::create)
-                .option("--roles WORDS", "Roles that its node may have, with commas (default: any).")
-                .option("--valid TIME", "How long it is good, or until when (default: 1h)."));
+                .option("--roles WORDS", "The roles that the node may have, separated by commas (default: any).")
+                .option("--valid TIME", "How long it is valid, or until when (default: 1h).")
+                .examples("--roles compute,gateway --valid 10m"));
     }
 
     private static void create(Call call) {
@@ -28,7 +29,7 @@ final class TokenCommands {
         Json made = call.api().post("/v2/nodes/tokens", body);
         call.output().text(made.get("token").text(), made);
         call.caller()
-                .say("For one node (%s), until %s. It is not shown again."
+                .say("The token is valid for one node (%s) until %s. It is not shown again."
                         .formatted(
                                 made.get("roles").text(), made.get("expires_at").text()));
     }

@@ -34,13 +34,13 @@ final class Watch {
                         () -> call.api().find(name.path()),
                         database -> database.map(now -> {
                                     if (now.get("state").text().equals("error")) {
-                                        throw Failure.failed("%s is in error: %s"
+                                        throw Failure.failed("%s failed to start: %s"
                                                 .formatted(
                                                         name,
                                                         now.get("last_error").text()));
                                     }
                                     if (now.get("scale_state").text().equals("FAILED")) {
-                                        throw Failure.failed("%s keeps its size: %s"
+                                        throw Failure.failed("%s could not change its size: %s"
                                                 .formatted(
                                                         name,
                                                         now.get("scale_failure_reason")
@@ -48,7 +48,7 @@ final class Watch {
                                     }
                                     return done.test(now);
                                 })
-                                .orElseThrow(() -> Failure.failed(name + " was deleted meanwhile")))
+                                .orElseThrow(() -> Failure.failed(name + " was deleted during the wait")))
                 .orElseThrow();
     }
 
@@ -83,8 +83,9 @@ final class Watch {
                 return now;
             }
             if (System.nanoTime() > end) {
-                throw Failure.waitedInVain("%s is still %s after %d s; it goes on. --timeout waits longer"
-                        .formatted(what, state, patience.toSeconds()));
+                throw Failure.waitedInVain(
+                        "%s is still %s after %d s; the operation continues, and --timeout sets a longer wait"
+                                .formatted(what, state, patience.toSeconds()));
             }
             LockSupport.parkNanos(pause.toNanos());
             pause = pause.multipliedBy(2).compareTo(LATER) < 0 ? pause.multipliedBy(2) : LATER;

@@ -153,13 +153,12 @@ class ApplyTest {
                 "/v2/account/usage",
                 new Api.Answer(200, "{\"plan\": \"trial\", \"limits\": {\"tenants\": 3, \"databases\": 4}}"));
         platform.answers.put("/v2/dbs", new Api.Answer(200, "{\"total\": 3}"));
-        assertRefusedAtOnce(
-                Failure.FAILED, "the plan trial limits databases to 4, and the file would make them 5", FILE);
+        assertRefusedAtOnce(Failure.FAILED, "the plan trial limits databases to 4, but the file needs 5", FILE);
 
         platform.key("account", "can_create_tenant", "can_create_db", "can_scale");
         assertRefusedAtOnce(Failure.NOT_ALLOWED, "use one with can_delete; the key is from SPG99_TOKEN", FILE);
         platform.key("tenant", "can_create_db", "can_scale", "can_delete");
-        assertRefusedAtOnce(Failure.NOT_ALLOWED, "create new: this API key is only for tenant 'acme'", FILE);
+        assertRefusedAtOnce(Failure.NOT_ALLOWED, "create new: this API key is limited to tenant 'acme'", FILE);
     }
 
     @Test
@@ -201,11 +200,11 @@ class ApplyTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                     ''                                             | it is empty
-                    'tenant: []'                                   | line 1: unknown field 'tenant': there are tenants
-                    'tenants:\\n  a:\\n    dbs: []'                | line 3: unknown field 'dbs': there are name, databases
-                    'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be L1, L2, L3, L4 or L5, not 'L9'
+                    'tenant: []'                                   | line 1: unknown field 'tenant': valid fields are tenants
+                    'tenants:\\n  a:\\n    dbs: []'                | line 3: unknown field 'dbs': valid fields are name, databases
+                    'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be one of L1 (0.5 CPU, 512 MiB), L2
                     'tenants:\\n  a:\\n    databases:\\n      b: {idle_timeout: soon}' | line 4: idle_timeout must be never, a duration
-                    'tenants: [a,\\n a]'                           | line 2: tenant 'a' is in line 1 already
+                    'tenants: [a,\\n a]'                           | line 2: tenant 'a' is already defined in line 1
                     'tenants: [a-b]'                               | line 1: 'a-b' cannot name a tenant
                     'tenants:\\n  - databases: []'                 | line 2: this tenant has no name
                     'tenants:\\n  a:\\n\\tb:'                      | line 3: it is indented with a tab
@@ -218,7 +217,7 @@ class ApplyTest {
                     'tenants: {a: shop}'                           | line 1: tenant 'a' must be followed by fields
                     'tenants: {a: {databases: {b: L2}}}'           | line 1: database 'b' must be followed by fields
                     'tenants: {a: {name: b}}'                      | line 1: tenant 'a' has a second name
-                    'tenants: {a: {databases: [spg99]}}'           | line 1: 'spg99' is the name of the admin console
+                    'tenants: {a: {databases: [spg99]}}'           | line 1: 'spg99' is reserved for the admin console
                     'tenants: {a: {databases: {b: {idle_timeout: 0}}}}'    | from 1 second to 365 days, not '0'
                     'tenants: {a: {databases: {b: {idle_timeout: 366d}}}}' | from 1 second to 365 days, not '366d'
                     'tenants: 7'                                   | line 1: tenants must be a list

@@ -85,17 +85,17 @@ class CommandsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-                    db lst                    | db can list, create
-                    db                        | db what? list, create
-                    dbs list                  | 'dbs' is no command
+                    db lst                    | did you mean 'spg99 db list'?
+                    db                        | needs a command: list, create
+                    dbs list                  | unknown command 'dbs'
                     db show                   | TENANT/DB is missing
-                    db show acme              | 'acme' names no database
-                    db show acme/shop more    | 'more' is too much
-                    db show acme/shop --jason | --jason is unknown here; there are --watch, --output
+                    db show acme              | 'acme' is not a database name
+                    db show acme/shop more    | unexpected argument 'more'
+                    db show acme/shop --jason | has no option --jason; its options are --watch, --output
                     db list -o xml            | --output xml: must be one of table, json, yaml
                     db list -o                | --output needs a value
                     db set acme/shop          | nothing to set
-                    db start acme/shop --wait --timeout soon | a duration is like
+                    db start acme/shop --wait --timeout soon | must be a duration
                     db delete acme/shop       | Delete database acme/shop on http://127.0.0.1
                     db delete acme/shop       | --yes
                     apply                     | --file is missing
@@ -108,12 +108,40 @@ class CommandsTest {
     }
 
     @Test
+    void aDatabaseIsShownWithItsStateAndSizeFirstAndWithEveryField() {
+        Json shop = platform.find("acme", "shop").orElseThrow();
+        shop.with("current_profile", "L2").with("target_profile", "L2").with("wal_lsn", "0/1000028");
+        assertEquals("""
+                tenant           acme
+                name             shop
+                state            stopped
+                size             L1 (by default 0.5 CPU, 512 MiB)
+                current_profile  L2 (by default 1 CPU, 1 GiB)
+                autoscale        no
+                idle_timeout     5m
+
+                Details:
+                id                  acmeshop
+                min_profile         L1
+                min_profile_chosen  no
+                max_profile         L1
+                max_profile_chosen  no
+                target_profile      L2
+                wal_lsn             0/1000028
+                """, platform.run("db", "show", "acme/shop").out());
+        assertEquals(
+                shop,
+                Json.parse(platform.run("db", "show", "acme/shop", "-o", "json").out()));
+    }
+
+    @Test
     void nodesAreShownWithWhatTheyDo() {
         platform.answers.put(
                 "/v2/nodes",
                 new Api.Answer(
                         200,
-                        "{\"items\": [{\"name\": \"db1\", \"address\": \"db1.internal:17355\", \"roles\": [\"compute\", \"control\"],"
+                        "{\"items\": [{\"name\": \"db1\", \"address\": \"db1.internal:17355\","
+                                + " \"roles\": [\"compute\", \"control\"],"
                                 + " \"version\": \"1.2.3\", \"state\": \"unreachable\"}]}"));
         String shown = platform.run("nodes").out();
         assertTrue(shown.contains("unreachable") && shown.contains("compute"), shown);
@@ -150,7 +178,7 @@ class CommandsTest {
             key revoke ci | /v2/keys/ci | 404 | there is no such API key: GET /v2/keys lists those there are | \
             there is no API key with the ID 'ci': 'spg99 key list' lists the IDs
             queries a/b --cancel 7 | /v2/tenants/a/dbs/b/queries/7/cancel | 404 | this query is not running: GET … | \
-            query '7' is not running: 'spg99 queries a/b --running' lists those that are
+            query '7' is not running: 'spg99 queries a/b --running' lists the running ones
             tenant delete acme | /v2/tenants/acme | 409 | delete them first, or use cascade=true | \
             delete them first, or use --cascade
             db delete a/b | /v2/tenants/a/dbs/b | 409 | close them, or delete with force=true | \
@@ -159,6 +187,13 @@ class CommandsTest {
             key create ci | /v2/keys | 400 | field "expires_at" is in the past | --expires is in the past
             token create | /v2/nodes/tokens | 400 | field "expires_at" must be within | --valid must be within
             db set a/b --size L3 | /v2/tenants/a/dbs/b | 400 | raise max_profile | raise --max-profile
+            db scale a/b XL | /v2/tenants/a/dbs/b/scale | 400 | field "profile" must be one of [L1, L2, L3, L4, L5] | \
+                the size must be one of L1 (0.5 CPU, 512 MiB), L2 (1 CPU, 1 GiB), L3 (2 CPUs, 2 GiB), \
+            L4 (4 CPUs, 4 GiB), L5 (8 CPUs, 8 GiB)
+            db set a/b --autoscale on | /v2/tenants/a/dbs/b | 400 | set max_profile or size too | \
+                set --max-profile or --size too
+            db start a/b | /v2/tenants/a/dbs/b/start | 409 | not yet: GET /v2/tenants/a/dbs/b shows the state | \
+                not yet: 'spg99 db show a/b' shows the state
             tenant list | /v2/tenants | 503 | it starts: GET /v2/health says why | it starts: 'spg99 status' says why
             tenant list | /v2/tenants | 409 | it is busy: POST /v2/later helps | it is busy
             """)
@@ -223,7 +258,7 @@ class CommandsTest {
         Outcome made = platform.run("db", "create", "acme/new", "--autoscale", "on");
         assertTrue(made.err().contains("keeps acme/new between L1 and L5"), made.toString());
         Outcome pinned = platform.run("db", "set", "acme/shop", "--autoscale", "on", "--max-profile", "L1");
-        assertTrue(pinned.err().contains("no room: acme/shop stays at L1"), pinned.toString());
+        assertTrue(pinned.err().contains("the same, so acme/shop stays at L1"), pinned.toString());
     }
 
     @Test
@@ -270,7 +305,8 @@ class CommandsTest {
                 "db",
                 "show",
                 "postgres://tnt_a:geheim@host/shop");
-        assertRefused(Failure.WRONG_CALL, "'spg99_…' is too much", "login", "localhost", "spg99_" + "k".repeat(43));
+        assertRefused(
+                Failure.WRONG_CALL, "unexpected argument 'spg99_…'", "login", "localhost", "spg99_" + "k".repeat(43));
         assertTrue(platform.run("dsn", "acme/shop").out().contains("geheim"));
     }
 

@@ -64,7 +64,7 @@ class ServerTest {
         assertEquals(0, runIn(below, "tenant", "list").exitCode());
         Outcome outside = runIn(home, "tenant", "list");
         assertEquals(Failure.WRONG_CALL, outside.exitCode());
-        assertTrue(outside.err().contains("no server is known here"), outside.toString());
+        assertTrue(outside.err().contains("no server is configured"), outside.toString());
     }
 
     @Test
@@ -111,7 +111,7 @@ class ServerTest {
 
         assertEquals(0, runIn(home, "logout", "work").exitCode());
         assertFalse(Files.exists(file));
-        assertTrue(runIn(home, "tenant", "list").err().contains("there is no profile 'work': there are play"));
+        assertTrue(runIn(home, "tenant", "list").err().contains("there is no profile 'work': the profiles are play"));
     }
 
     @Test
@@ -150,7 +150,7 @@ class ServerTest {
         assertTrue(run("spg99_typo", "login", platform.url()).err().contains("key in standard input"));
         environment.put("SPG99_TOKEN", "first\nsecond");
         assertEquals(
-                "spg99: what is in SPG99_TOKEN is no API key: a key is one word\n",
+                "spg99: SPG99_TOKEN does not contain an API key: a key is one word\n",
                 runIn(project, "tenant", "list").err());
     }
 
@@ -168,7 +168,7 @@ class ServerTest {
         writeDevFile(platform.url(), FakePlatform.KEY);
         Outcome outcome = runIn(home.resolve("project"), "tenant", "list");
         assertEquals(Failure.FAILED, outcome.exitCode());
-        assertTrue(outcome.err().contains("nothing answers there; './spg99 dev' starts it"), outcome.toString());
+        assertTrue(outcome.err().contains("connection refused; './spg99 dev' starts it"), outcome.toString());
     }
 
     @ParameterizedTest

@@ -155,7 +155,7 @@ class ClientIT {
         String help = pipe("./spg99 --help").out();
         Set<String> listed = new TreeSet<>();
         Matcher names = Pattern.compile("(?m)^  ([a-z_]+(?: [a-z]+)?)(?= |$)")
-                .matcher(help.substring(help.indexOf("Using it:")));
+                .matcher(help.substring(help.indexOf("Use a platform:")));
         while (names.find()) {
             listed.add(names.group(1));
         }
@@ -241,9 +241,7 @@ class ClientIT {
         Outcome no = terminal("./spg99 db delete asked/shop", "n\n");
         assertEquals(1, no.exitCode(), no.toString());
         assertTrue(
-                no.out()
-                        .contains("Delete database asked/shop on " + dev.get("api_url")
-                                + " and all that it holds? [y/N]"),
+                no.out().contains("Delete database asked/shop on " + dev.get("api_url") + " and all its data? [y/N]"),
                 no.toString());
         Outcome piped = pipe("./spg99 db delete asked/shop </dev/null");
         assertTrue(piped.exitCode() == 2 && piped.err().contains("--yes"), piped.toString());

@@ -1,0 +1,72 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** Prints one database. A table starts with its state, size and settings; JSON and YAML have all fields unchanged. */
+final class DatabaseSummary {
+
+    private static final List<String> FIELDS = List.of(
+            "tenant",
+            "name",
+            "state",
+            "last_error",
+            "size",
+            "current_profile",
+            "target_profile",
+            "scale_state",
+            "scale_failure_reason",
+            "autoscale",
+            "min_profile",
+            "max_profile",
+            "idle_timeout",
+            "pool_mode",
+            "active_connections",
+            "storage_bytes",
+            "last_used_at");
+
+    private DatabaseSummary() {}
+
+    static void print(Output output, Json database) {
+        output.one(output.isTable() ? summary(database) : database);
+    }
+
+    /** Prints the summary, and below it the fields that it leaves out. */
+    static void printWithDetails(Output output, Json database) {
+        if (!output.isTable()) {
+            output.one(database);
+            return;
+        }
+        Json summary = summary(database);
+        Json details = Json.object();
+        database.fields().forEach((field, value) -> {
+            if (!summary.has(field)) {
+                details.with(field, value);
+            }
+        });
+        output.one(summary);
+        output.raw("\nDetails:\n");
+        output.one(details);
+    }
+
+    private static Json summary(Json database) {
+        Json summary = Json.object();
+        for (String field : FIELDS) {
+            Json value = database.get(field);
+            if (!value.isNull() && matters(database, field)) {
+                boolean isSize = field.equals("size") || field.endsWith("_profile");
+                summary.with(field, isSize ? Json.of(Size.described(value.text())) : value);
+            }
+        }
+        return summary;
+    }
+
+    private static boolean matters(Json database, String field) {
+        return switch (field) {
+            case "current_profile" -> !database.get(field).equals(database.get("size"));
+            case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
+            case "scale_state" -> !database.get(field).text().equals("STEADY");
+            case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
+            default -> true;
+        };
+    }
+}

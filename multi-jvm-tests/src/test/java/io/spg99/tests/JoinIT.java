@@ -136,7 +136,7 @@ class JoinIT {
         MachineProcess.Joined again =
                 machine("late", 16, "safekeeper", "spg99.safekeeper.id = sk1").join(tokens.get(0));
         assertEquals(1, again.exitCode(), again.output());
-        assertTrue(again.output().contains("was used at"), again.output());
+        assertTrue(again.output().contains("was already used at"), again.output());
 
         MachineProcess second = machine("db2", 17, "control");
         join(second, "control");

@@ -33,7 +33,7 @@ class SystemDatabaseIT {
 
     /** Lines of the log. */
     private static final List<String> WHILE_CARRIED_OVER =
-            List.of("table=public.event_journal", "are carried over: directory", "table=catalog.tenant");
+            List.of("table=public.event_journal", "to the system database: directory", "table=catalog.tenant");
 
     private Path directory;
     private Path data;

@@ -120,8 +120,8 @@ class DiskFaultsIT {
 
     private static String reason(Synced synced) {
         return switch (synced) {
-            case SEGMENT -> "failed, is opened anew later: cannot sync WAL: Input/output error";
-            case CONTROL -> "failed, is opened anew later: cannot write the control file: Input/output error";
+            case SEGMENT -> "failed and will be reopened later: cannot sync WAL: Input/output error";
+            case CONTROL -> "failed and will be reopened later: cannot write the control file: Input/output error";
         };
     }
 
@@ -167,7 +167,7 @@ class DiskFaultsIT {
                 Awaitility.await("it says that the disk is full")
                         .atMost(Limits.HANG)
                         .until(() -> Files.readAllLines(logs.resolve("spg99.log")).stream()
-                                .anyMatch(line -> line.contains("is opened anew later")
+                                .anyMatch(line -> line.contains("will be reopened later")
                                         && line.contains("No space left on device")));
                 // Until then it may use up what it had in reserve, and what a snapshot allows to be removed.
                 AtomicInteger acknowledged = new AtomicInteger();
@@ -296,7 +296,7 @@ class DiskFaultsIT {
         Awaitility.await("a clear error")
                 .atMost(Limits.HANG)
                 .until(() -> Pattern.compile(damagedControl.timeline()
-                                + " safekeeper=sk3\\S* failed, is opened anew later: control file damaged")
+                                + " safekeeper=sk3\\S* failed and will be reopened later: control file damaged")
                         .matcher(platform.log("sk3"))
                         .find());
         assertEquals(

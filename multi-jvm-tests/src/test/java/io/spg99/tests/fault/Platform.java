@@ -132,7 +132,7 @@ final class Platform implements AutoCloseable {
         Awaitility.await("another node")
                 .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> log().indexOf("nodes with generations, this one included: 2", from) >= 0);
+                .until(() -> log().indexOf("nodes that can run generations, including this one: 2", from) >= 0);
     }
 
     /** Starts those that are not running, and waits until they have joined. */

@@ -76,9 +76,9 @@ class ReplacedSafekeepersIT {
         }
         for (String id : ALL) {
             Path log = SafekeeperProcess.directory(data, id).resolve("logs").resolve("spg99.log");
-            Awaitility.await(id + " has its seat")
+            Awaitility.await(id + " is a member")
                     .atMost(PATIENCE)
-                    .until(() -> Files.exists(log) && Files.readString(log).contains("has its seat"));
+                    .until(() -> Files.exists(log) && Files.readString(log).contains("is a member as"));
         }
         return DevProcess.ready(program, data);
     }

@@ -33,7 +33,7 @@ import javax.net.ssl.SSLException;
  */
 final class Api {
 
-    /** What of an answer is kept in memory at most: far more than any page of a list has. */
+    /** The largest response that is read, far more than any page of a list. */
     static final int MAX_ANSWER_BYTES = 64 << 20;
 
     /** The most that the API gives at once. */
@@ -41,7 +41,7 @@ final class Api {
 
     private static final int CONNECT_MILLIS = 5_000;
 
-    /** Longer than a server takes before it says that it has no time. */
+    /** Longer than the server's own request timeout. */
     private static final int ANSWER_MILLIS = 90_000;
 
     private static final int QUEUED_LINES = 1000;
@@ -109,7 +109,7 @@ final class Api {
         }
     }
 
-    /** @throws Failure if the answer is not a good one, with what it says */
+    /** @throws Failure with the server's message, if the status is not 2xx */
     Json call(String method, String path, Json body) {
         Answer answer = send(method, path, body.isNull() ? "" : body.line());
         if (!answer.good()) {
@@ -205,21 +205,21 @@ final class Api {
     }
 
     /**
-     * Reads an answer that comes line by line, until it ends, or {@code wanted} says that it has enough, or nothing came for
+     * Reads a response line by line, until it ends, {@code wanted} returns false, or no line arrives for
      * {@code silence}.
      *
-     * @param silence zero for as long as it takes
-     * @return whether the server ended it
+     * @param silence zero for no limit
+     * @return whether the server ended the response
      */
     boolean follow(String path, Optional<String> lastEventId, Duration silence, Predicate<String> wanted) {
         try {
             HttpURLConnection connection = connect("GET", path);
-            // The server says something every 15 s, so this also finds out that it has gone without a word.
+            // The server sends a heartbeat every 15 s, so the read timeout also detects a server that has vanished.
             lastEventId.ifPresent(id -> connection.setRequestProperty("Last-Event-ID", id));
             if (connection.getResponseCode() != HttpURLConnection.HTTP_OK) {
                 throw failure(path, answer(connection));
             }
-            // Never closed: that would wait for whoever reads, and the process ends soon.
+            // Never closed, because closing would wait for the reading thread. The process exits soon.
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
             return silence.isZero() ? readAll(lines, wanted) : readUntilSilence(lines, silence, wanted);
@@ -297,7 +297,7 @@ final class Api {
         return Failure.notAllowed(message + "; the key is from " + server.keyOrigin());
     }
 
-    /** What the server says, or that it is none of ours. */
+    /** Returns the server's error message, or a hint that the server is not SPG99. */
     private String message(Answer answer) {
         try {
             String message = Json.parse(answer.text()).get("message").text();
@@ -305,7 +305,7 @@ final class Api {
                 return message;
             }
         } catch (Failure e) {
-            // told below
+            // Reported below.
         }
         return "%s answered %d, but not with an SPG99 response: is it the right address?"
                 .formatted(server.url(), answer.status());

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** {@code spg99 apply}: checks a file, says what differs from it, then makes it so. */
+/** {@code spg99 apply}: checks a file, prints how the platform differs from it, and makes those changes. */
 final class ApplyCommand {
 
     private ApplyCommand() {}

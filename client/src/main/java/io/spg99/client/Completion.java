@@ -68,7 +68,7 @@ final class Completion {
         };
     }
 
-    /** What the scripts call: the words so far, the last of which is to be completed. */
+    /** The hidden command that the scripts call with the words typed so far. It completes the last one. */
     static Command candidates() {
         return Command.of(ASK, "WORD [ARGS...]", "", call -> {
             List<String> words = Stream.concat(Stream.of(call.argument(0)), call.otherArguments().stream())

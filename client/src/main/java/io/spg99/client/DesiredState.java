@@ -27,7 +27,7 @@ import org.yaml.snakeyaml.nodes.Tag;
  */
 record DesiredState(List<Tenant> tenants) {
 
-    /** Of the file, and of the API. */
+    /** The names are the same in the file and in the API. */
     static final List<String> SETTINGS =
             List.of("size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode");
 
@@ -104,7 +104,7 @@ record DesiredState(List<Tenant> tenants) {
         return spaced.toString();
     }
 
-    /** JSON, where indentation says nothing. */
+    /** Returns true for JSON, in which indentation has no meaning. */
     private static boolean isFlow(String text) {
         return text.stripLeading().startsWith("{");
     }
@@ -254,7 +254,7 @@ record DesiredState(List<Tenant> tenants) {
         }
     }
 
-    /** Of a mapping, each once and each known; none of a mere name or of nothing. */
+    /** Returns the fields of a mapping, which must be known and unique. A plain name or an empty node has none. */
     private static Map<String, Node> fields(Node node, List<String> known) {
         Map<String, Node> fields = new LinkedHashMap<>();
         if (node instanceof MappingNode map) {

@@ -136,7 +136,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 + values;
     }
 
-    /** What libpq, and with it every program of PostgreSQL, reads. */
+    /** The environment variables that libpq, and so every PostgreSQL client program, reads. */
     private Stream<String> variables() {
         return Stream.of(
                 "PGHOST=" + host,
@@ -152,8 +152,9 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
     }
 
     /**
-     * What a shell runs to become a program that is connected: the password is in its environment, and in no argument. The launcher
-     * runs it in place of itself, so that no JVM stays behind a long session and Ctrl-C reaches the program alone.
+     * Returns a shell script that executes {@code program}, with the password in the environment and in no argument.
+     * The launcher runs it in its own process, so no JVM stays alive during a session and Ctrl-C reaches only the
+     * program.
      */
     String script(String program, List<String> arguments) {
         Stream<String> checked = ca.map(file -> Stream.of("PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + file))

@@ -13,7 +13,7 @@ final class Events {
 
     private static final String DEFAULT_SINCE = "1h";
 
-    /** The server sends what has happened at once, and says nothing of its end: this long without a line is the end. */
+    /** The server sends past events at once but does not mark their end, so this long a silence counts as the end. */
     private static final Duration SILENCE = Duration.ofMillis(1500);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -42,9 +42,9 @@ final class Events {
     }
 
     /**
-     * Reads a stream, and goes on where it ended when the server was stopped, or a proxy had enough.
+     * Reads a stream, and resumes it after the server or a proxy has closed it.
      *
-     * @param silence the end, if nothing came for so long; zero for never
+     * @param silence the time without an event after which to return; zero for no limit
      */
     static void follow(Api api, String path, Duration silence, Consumer<Json> event) {
         AtomicReference<String> last = new AtomicReference<>("");
@@ -82,7 +82,7 @@ final class Events {
         output.next(Cells.plain(line), event);
     }
 
-    /** A change of state, or what somebody has asked for. */
+    /** Describes a state change or an operation. */
     private static String what(Json event) {
         if (event.has("operation")) {
             return "%s by %s"

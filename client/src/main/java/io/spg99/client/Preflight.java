@@ -41,7 +41,7 @@ final class Preflight {
         if (tenants + databases == 0) {
             return;
         }
-        // A key for one tenant is not told the plan.
+        // A key for one tenant cannot see the plan.
         Json usage = api.find("/v2/account/usage?limit=1").orElse(Json.NULL);
         if (usage.get("limits").isObject()) {
             checkRoom(api, usage, "tenants", "/v2/tenants", tenants);
@@ -49,7 +49,7 @@ final class Preflight {
         }
     }
 
-    /** What is being deleted, or is about to be, still counts: a deletion takes time. */
+    /** Objects that are being deleted, or are about to be, still count, because a deletion takes time. */
     private static void checkRoom(Api api, Json usage, String what, String list, long added) {
         long limit = (long) usage.get("limits").get(what).number();
         long existing = (long) api.get(list + "?limit=1").get("total").number();

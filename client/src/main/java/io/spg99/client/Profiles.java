@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** Servers that the user has logged in to: one file each, which nobody else can read, in the form of {@code dev.json}. */
+/**
+ * The servers that the user has logged in to. Each is a file in the format of {@code dev.json} that only the user can
+ * read.
+ */
 final class Profiles {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}");
@@ -85,7 +88,7 @@ final class Profiles {
         Path file = file(name);
         Files.createDirectories(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        // Made readable for its owner only, then moved: at no time is there half a file, or one that others can read.
+        // The file is written with its final mode and then renamed, so it is never incomplete or readable by others.
         Path fresh = Files.createTempFile(
                 directory,
                 "new",

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The server that a command talks to. There is no "current" one that an earlier command has set: it is named in the call, or by the
- * environment, or it is the {@code dev} platform of this directory, or the only one that there is a profile for.
+ * The server that a command calls. No earlier command sets a "current" server. It is named by an option or the
+ * environment, or it is the {@code dev} platform of this directory, or the only saved profile.
  *
- * @param url    without a slash at its end
- * @param key    empty if none is known: what needs none works all the same
- * @param ca     certificate authority of the Gateway, if it is on this machine
- * @param apiCa  the one of the API itself, if that is not of those which everybody knows
+ * @param url without a trailing slash
+ * @param key empty if none is known; public routes work without one
+ * @param ca the Gateway's CA certificate, if it is on this machine
+ * @param apiCa the API's CA certificate, if the system does not trust it
  * @param origin where the address was read, for messages
  * @param keyOrigin where the key was read, for messages
  */
@@ -23,7 +23,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
 
     private static final Path DEV_FILE = Path.of(".spg99", "dev.json");
 
-    /** Where a node keeps its data if it is not told otherwise. */
+    /** The default data directory of a node. */
     private static final String NODE_DATA = "/var/lib/spg99";
 
     private static final String TOKEN = "SPG99_TOKEN";
@@ -66,7 +66,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         return key;
     }
 
-    /** What {@code spg99 dev} wrote, here or in a directory above. */
+    /** Reads the file that {@code spg99 dev} wrote in this directory or in a parent. */
     private static Optional<Server> dev(Path directory) {
         for (Path at = directory.toAbsolutePath().normalize(); at != null; at = at.getParent()) {
             Path file = at.resolve(DEV_FILE);
@@ -78,13 +78,15 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         return Optional.empty();
     }
 
-    /** The control node of this machine, for whoever may read its files: only the system's administrator decides what is there. */
+    /**
+     * Reads the file of this machine's control node. Its owner is not checked, because only root can place it there.
+     */
     private static Optional<Server> node(Caller caller) {
         Path file = Path.of(caller.variable("SPG99_NODE_DATA").orElse(NODE_DATA), "dev.json");
         return Optional.of(file).filter(Files::isReadable).map(Server::read);
     }
 
-    /** In a directory that others write to, such as /tmp, it could be anybody's, and our passwords would go where it says. */
+    /** In a shared directory such as /tmp, another user could plant a file that sends our passwords to their server. */
     private static void requireOwn(Path file) {
         Path self = Path.of("/proc/self");
         try {

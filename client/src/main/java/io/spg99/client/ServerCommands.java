@@ -170,7 +170,7 @@ final class ServerCommands {
         }
     }
 
-    /** Escapes what a URL cannot hold, such as the space in a time. What is escaped already stays as it is. */
+    /** Escapes characters that a URL cannot contain, such as the space in a time. Existing escapes are kept. */
     private static String escaped(String path) {
         return Pattern.compile("[^\\w/?&=:@!$'()*+,;.~%-]|%(?!\\p{XDigit}{2})")
                 .matcher(path)

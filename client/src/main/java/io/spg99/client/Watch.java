@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Looks at something until it is as wanted, or until the user has seen enough. Looking at a database never wakes it. */
+/** Polls an object until it has the wanted state, or until the user interrupts. Polling never wakes a database. */
 final class Watch {
 
     private static final Duration SOON = Duration.ofMillis(50);

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false)
 final class DevCommand implements Callable<Integer> {
 
-    /** So that the printed commands stay the same. */
+    /** A fixed port keeps the printed commands the same at every start. */
     private static final int CLUSTER_PORT = 17355;
 
     @Option(

@@ -8,7 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** A link that opens the Console and logs in there, once: nobody has to copy an API key to look at their own machine. */
+/** A one-time link that logs a browser in to the Console, so that users of {@code dev} need not copy an API key. */
 final class ConsoleLink {
 
     private static final Duration LIMIT = Duration.ofSeconds(10);

@@ -49,7 +49,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final int FORMAT = 1;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** What may be in a directory without a marker that has our keys. */
+    /** The entries allowed in a directory that has our keys but no marker file. */
     private static final Set<String> OURS =
             Set.of("secrets", "pki", "objects", "safekeepers", "postgres", "logs", "dev.json");
 
@@ -69,7 +69,7 @@ public final class DataDirectory implements AutoCloseable {
         this.locked = locked;
     }
 
-    /** Nobody else's now, and unchanged but for the lock itself. */
+    /** A directory that this process has locked. Only the lock file has been written. */
     public record Locked(Path root, FileChannel file) implements AutoCloseable {
         @Override
         public void close() {
@@ -110,7 +110,7 @@ public final class DataDirectory implements AutoCloseable {
                 DurableFiles.createPrivateDirectory(root.resolve(part));
             }
             DataDirectory opened = new DataDirectory(root, instance, locked);
-            // Of an earlier run: who waits for it waits for this one's.
+            // Scripts wait for this file, and must not find the one of an earlier run.
             Files.deleteIfExists(opened.devFile());
             return opened;
         } catch (IOException e) {
@@ -167,7 +167,7 @@ public final class DataDirectory implements AutoCloseable {
         return Base64.getDecoder().decode(Files.readString(file).strip());
     }
 
-    /** What {@link #secret} says from then on: it comes from another node. */
+    /** Stores a secret from another node. {@link #secret} returns it from then on. */
     public void keep(String name, byte[] secret) throws IOException {
         Path secrets = root.resolve("secrets");
         DurableFiles.createPrivateDirectory(secrets);
@@ -233,7 +233,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** What a backup has, and no more: it is a platform that was used before. */
+    /** Returns true if the directory has exactly the parts of a backup. */
     private static boolean isRestored(Path root) {
         return !Files.exists(root.resolve(MARKER))
                 && Files.exists(root.resolve("secrets").resolve("master.key"));
@@ -279,7 +279,7 @@ public final class DataDirectory implements AutoCloseable {
         return instance;
     }
 
-    /** Whether {@link #demoMade} was ever said here. */
+    /** Returns true if {@link #demoMade} was ever called for this directory. */
     public boolean hasDemo() throws IOException {
         return JSON.readTree(root.resolve(MARKER).toFile()).path(DEMO).asBoolean();
     }
@@ -292,9 +292,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Where the PostgreSQL servers keep what they touch. PostgreSQL refuses to run as root, so root's platform runs it as
-     * another user, who may be unable to enter this directory (below a home of mode 0700, say). Then its files go to a
-     * directory of this instance's own in {@code /var/lib}, and a link leads there.
+     * Returns the directory for the PostgreSQL servers' files. PostgreSQL refuses to run as root, so root's platform
+     * runs it as another user. That user may be unable to enter the data directory, for example below a home with mode
+     * 0700. The files then go to a directory of this instance in {@code /var/lib}, and a link points there.
      *
      * @param canReach whether the user that PostgreSQL runs as can enter a directory
      */
@@ -313,7 +313,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         // Passing through is enough for PostgreSQL; everything else in here is 0700 by itself.
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
-        // Whoever has mounted a disk here has given it a mode of his own.
+        // A disk that is mounted here may have another mode.
         openDirectory(inside);
         if (canReach.test(inside)) {
             return inside;
@@ -336,7 +336,7 @@ public final class DataDirectory implements AutoCloseable {
         Path postgres = root.resolve("postgres");
         if (Files.isSymbolicLink(postgres) && Files.isDirectory(postgres)) {
             Path outside = Files.readSymbolicLink(postgres).normalize();
-            // Where we have put it. Anybody may have put a link there.
+            // Only a directory that this program created is deleted, because the link could point anywhere.
             if (SYSTEM_STATE.equals(outside.getParent())) {
                 FileTree.delete(outside);
             }
@@ -352,7 +352,7 @@ public final class DataDirectory implements AutoCloseable {
         Files.deleteIfExists(root.resolve(MARKER));
     }
 
-    /** Where a disk is mounted the directory itself cannot go. */
+    /** A mount point can only be emptied, not deleted. */
     private static void deletePart(Path root, Path part) throws IOException {
         boolean mounted = Files.isDirectory(part, LinkOption.NOFOLLOW_LINKS) && isOnAnotherDisk(root, part);
         for (Path path : mounted ? contentOf(part) : List.of(part)) {

@@ -54,7 +54,7 @@ public final class DevPlatform {
     private static final String TENANT = "demo";
     private static final String DATABASE = "app";
 
-    /** What is left after it, before the last resort, is for processes that have to be killed. */
+    /** Leaves time before the final deadline for killing processes that have not stopped. */
     private static final Duration STOP_LIMIT = Duration.ofMillis(8400);
 
     /** Where the Safekeepers run. */
@@ -123,7 +123,7 @@ public final class DevPlatform {
         ports.put("--gateway-port", given.gatewayPort());
         ports.put("--cluster-port", given.clusterPort());
         Ports.requireDifferent(ports);
-        // First of all: whoever starts a second one on it is told that, and not of the ports which the first one uses.
+        // The lock comes first, so that a second start reports the running platform and not its busy ports.
         DataDirectory.Locked directory = DataDirectory.lock(given.data());
         try {
             Options options = given.withPorts(
@@ -153,7 +153,7 @@ public final class DevPlatform {
         }
     }
 
-    /** What happens at a start; independent steps side by side, since most of them wait. */
+    /** The steps of a start. Independent steps run in parallel, because most of them wait. */
     private record Start(
             Options options, DataDirectory directory, Path postgres, OsUser user, Consumer<String> progress) {
 
@@ -226,9 +226,9 @@ public final class DevPlatform {
     }
 
     /**
-     * Makes the demo database if this is the first start, and says how to reach it in {@code dev.json}.
+     * Creates the demo database at the first start, and writes its connection details to {@code dev.json}.
      *
-     * @return what the user needs to know to begin
+     * @return the welcome text
      */
     public String open() throws IOException {
         Map<String, @Nullable Object> access = access();
@@ -257,7 +257,7 @@ public final class DevPlatform {
         return HOST + ":" + options.gatewayPort();
     }
 
-    /** Made once; who has deleted it does not get it again, and there is nothing to connect to then. */
+    /** The demo database is created only once. The result is empty if the user has deleted it. */
     private Optional<ConnectionLines> demo(String apiUrl) throws IOException {
         if (!directory.hasDemo()) {
             DemoDatabase.make(apiUrl, apiKey, TENANT, DATABASE);
@@ -279,7 +279,7 @@ public final class DevPlatform {
                 "http://" + HOST + ":" + options.httpPort(), apiKey, login, gateway(), TENANT, DATABASE, rounds);
     }
 
-    /** What {@code dev.json} says, but for the API key: this goes to terminals and their logs. */
+    /** Shows the contents of {@code dev.json} without the API key, because terminals may be logged. */
     private String welcome(Map<String, @Nullable Object> access, String consoleLink) {
         return """
 
@@ -335,8 +335,8 @@ public final class DevPlatform {
     }
 
     /**
-     * After the cluster has excluded this node, as it does when the machine has slept: ends what is left, and starts again on the same
-     * directory and ports.
+     * Stops what remains and starts again with the same directory and ports. This is needed after the cluster has
+     * removed the node, as it does when the machine has slept.
      */
     public DevPlatform startAgain(Consumer<String> progress) throws IOException {
         if (stopHook != null) {
@@ -346,7 +346,7 @@ public final class DevPlatform {
         return start(options.withoutReset(), progress);
     }
 
-    /** Stops everything in order, in less than 10 s. */
+    /** Shuts everything down cleanly, in less than 10 s. */
     public void stop() {
         Deadline deadline = Deadline.in(STOP_LIMIT);
         node.stop(deadline);

@@ -29,9 +29,9 @@ public final class Ports {
     }
 
     /**
-     * Fails early, and with a better message than whoever binds the port later.
+     * Checks a port early, for a better message than a later bind would give.
      *
-     * @param port   0 for any free one
+     * @param port 0 for any free one
      * @param option the command line option it came from
      * @return the port, chosen if it was 0
      */

@@ -40,8 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a cluster as a program: it goes on until it is told to stop. When the cluster has excluded it, as after its network was away, it begins again with an
- * ActorSystem of its own, as Pekko lets none join twice.
+ * Runs a node of a cluster until it is told to stop. When the cluster has removed the node, for example after a network
+ * outage, it starts again with a new ActorSystem, because Pekko lets no ActorSystem join twice.
  */
 public final class ClusterNode {
 
@@ -50,13 +50,13 @@ public final class ClusterNode {
     private static final String HOW_TO_JOIN =
             "create a token on a control node with 'spg99 token create', and give it to 'spg99 join' here";
 
-    /** For what is left of a node that the cluster has excluded. */
+    /** The time limit for shutting down a node that the cluster has removed. */
     private static final Duration END_LIMIT = Duration.ofSeconds(20);
 
-    /** To whoever started the process: start it again. What sysexits.h calls a temporary failure. */
+    /** Asks the parent process for a restart. It is EX_TEMPFAIL of sysexits.h. */
     private static final int START_AGAIN = 75;
 
-    /** Where a control node keeps what encrypts tenants' passwords. */
+    /** The file of the key that encrypts tenants' passwords, on a control node. */
     static final String MASTER_KEY = "master.key";
 
     static final String SYSTEM_TIMELINE = "system.timeline";
@@ -79,10 +79,10 @@ public final class ClusterNode {
     }
 
     /**
-     * Returns after an orderly stop.
+     * Returns after a clean shutdown.
      *
-     * @param config of {@code --config}
-     * @param say    told what happens, from any thread
+     * @param config the file of {@code --config}
+     * @param say receives progress messages, from any thread
      * @throws UserError if the user must change something first
      */
     public static void run(Path config, Consumer<String> say) throws IOException {
@@ -113,7 +113,7 @@ public final class ClusterNode {
         requireJoined();
         requirePorts();
         if (file.roles().contains(Role.CONTROL)) {
-            // Before anything answers: who waits for it waits for that, too, and other nodes may be needed for it.
+            // Written before the start, because 'spg99 token create' needs it and the start may wait for other nodes.
             directory.writeDevFile(access());
         }
         AtomicBoolean stopping = new AtomicBoolean();
@@ -188,7 +188,7 @@ public final class ClusterNode {
         Runtime.getRuntime().halt(START_AGAIN);
     }
 
-    /** Its own start may fail as others come and go: that is no reason to give up. */
+    /** Retries, because a start can fail while other nodes join or leave. */
     private Node start(AtomicBoolean stopping) throws IOException {
         while (true) {
             try {

@@ -168,7 +168,7 @@ final class JoinClient {
         }
     }
 
-    /** For the one question whose answer is checked by itself. */
+    /** Trusts any server. It is used only for the one request whose response is verified separately. */
     private static final class AnyServer extends X509ExtendedTrustManager {
 
         @Override

@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** {@code spg99 join}: makes a machine a node of a platform that is there, once, before its node runs. Keys of its own never leave it. */
+/**
+ * {@code spg99 join}: adds a machine to an existing platform, once, before its node first runs. The machine's private
+ * keys never leave it.
+ */
 public final class Joining {
 
     private static final ObjectMapper JSON = new ObjectMapper();

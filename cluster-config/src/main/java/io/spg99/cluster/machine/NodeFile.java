@@ -27,13 +27,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the file of a node says of the node itself.
+ * The identity of a node, from its settings file.
  *
- * @param advertise    host at which others reach it
- * @param bind         address that its ports are bound to
- * @param safekeeper   which of the three it is, if it has that role
- * @param gateway      {@code host:port} that DSNs name; empty: that of any Gateway
- * @param settings     the whole file
+ * @param advertise the host at which other nodes reach it
+ * @param bind the address that its ports are bound to
+ * @param safekeeper its Safekeeper ID, if it has that role
+ * @param gateway the {@code host:port} in DSNs; empty for that of any Gateway
+ * @param settings the whole file
  */
 record NodeFile(
         String name,

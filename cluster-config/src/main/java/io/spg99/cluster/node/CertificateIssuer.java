@@ -27,10 +27,10 @@ final class CertificateIssuer {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateIssuer.class);
 
     /**
-     * Answer: {@link Issued}. None if it is refused, which the log says.
+     * The reply is {@link Issued}. A refusal is logged and gets no reply.
      *
      * @param requests PKCS#10 in PEM, by the name of the identity
-     * @param hosts    as which clients from outside know the node
+     * @param hosts the names by which clients reach the node
      */
     record Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) implements NodeMessage {}
 
@@ -58,7 +58,7 @@ final class CertificateIssuer {
         });
     }
 
-    /** What a member has certificates for; nothing if it is none. */
+    /** Returns the names of the certificates that a member's roles need; none if the node is not a member. */
     private static Set<String> names(ActorSystem<?> system, Address node) {
         return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
                 .filter(member -> member.address().equals(node))

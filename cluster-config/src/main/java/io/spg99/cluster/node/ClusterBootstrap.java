@@ -177,7 +177,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         }
     }
 
-    /** Nobody is asked while most control nodes are in this cluster, or the first one of just as many. */
+    /** Asks no node while this cluster has most control nodes, or half of them including the first. */
     private void askThoseElsewhere(Set<String> here) {
         Set<String> missing = others();
         int voters = missing.size() + 1;
@@ -199,7 +199,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** One that is away for now is still one of them. */
+    /** A control node that is currently unavailable stays in the list. */
     private void remember(Set<String> controls) {
         controls.addAll(known);
         byte[] lines = (String.join("\n", controls) + "\n").getBytes(StandardCharsets.UTF_8);

@@ -9,12 +9,12 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Says when the cluster has given up a member with databases. A machine that vanishes closes no connection: whoever waits for an answer from it would do so
- * for as long as TCP tries.
+ * Reports when the cluster has removed a member that ran databases. A machine that vanishes closes no connection, so a
+ * client of it would otherwise wait until TCP gives up.
  */
 final class LostComputes {
 
-    /** It is said some times: who hears it may not have heard yet where the lost databases are to be looked for. */
+    /** The report is repeated, because a listener may not know yet where the lost databases have moved. */
     private static final List<Duration> AGAIN =
             List.of(Duration.ofMillis(200), Duration.ofMillis(600), Duration.ofMillis(1500), Duration.ofSeconds(3));
 

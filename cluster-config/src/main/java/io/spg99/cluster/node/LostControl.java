@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is left of a cluster when its last control node is gone. Control nodes that come back ask each other and nobody else, and begin another cluster: this one
- * would stay as it is for ever. Until one of them answers, what runs here goes on.
+ * Detects that the cluster has lost its last control node and that a new cluster exists. Returning control nodes ask
+ * only each other and form a new cluster, so the old one would never recover. Until one of them answers, this node
+ * keeps running.
  */
 final class LostControl {
 
@@ -23,7 +24,7 @@ final class LostControl {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-    /** In a row. A control node that is about to be let in is a member sooner. */
+    /** Consecutive checks. A control node that is merely joining becomes a member sooner. */
     private static final int LOOKS_BEFORE = 3;
 
     private final ActorSystem<?> system;

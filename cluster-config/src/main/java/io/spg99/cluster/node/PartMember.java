@@ -33,7 +33,7 @@ import org.apache.pekko.cluster.typed.Subscribe;
  */
 final class PartMember extends AbstractBehavior<PartMember.Message> {
 
-    /** Longer than downing takes, so that a cluster that goes on is not left because of a short silence. */
+    /** Longer than downing takes, so that a short silence does not make the part leave a working cluster. */
     private static final Duration LONELY_LIMIT = Duration.ofSeconds(4);
 
     sealed interface Message {}
@@ -54,7 +54,7 @@ final class PartMember extends AbstractBehavior<PartMember.Message> {
     /** Reachable members with Database actors; none before this member has joined. */
     private final Set<UniqueAddress> others = new HashSet<>();
 
-    /** Told from an actor: must not block. */
+    /** Called from an actor, so it must not block. */
     interface Listener {
         /** This process is a member of a cluster. */
         void joined();

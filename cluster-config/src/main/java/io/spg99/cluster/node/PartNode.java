@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One part of the platform as a process's only part: no journal, no keys but its certificate. It outlives the cluster it is in: when
- * that is gone (see {@link PartMember}), this begins again with an ActorSystem of its own, as Pekko lets none join twice, and
- * joins whatever its seeds have begun meanwhile. Methods here block.
+ * A process that runs a single part of the platform, with no journal and no keys but its certificate. It outlives its
+ * cluster: when that is gone (see {@link PartMember}), it starts a new ActorSystem, because Pekko lets none join twice,
+ * and joins the cluster that its seeds have formed since. All methods block.
  */
 public final class PartNode {
 
@@ -26,13 +26,13 @@ public final class PartNode {
 
     private static final Duration STOP_LIMIT = Duration.ofSeconds(9);
 
-    /** What runs there. */
+    /** The part that the process runs. */
     interface Part extends AutoCloseable {
 
-        /** As users see it. */
+        /** The name in messages to users. */
         String name();
 
-        /** For one ActorSystem after the other. */
+        /** Called once for each ActorSystem. */
         Behavior<?> begin() throws IOException;
 
         /** When the last of them has ended. */
@@ -77,9 +77,9 @@ public final class PartNode {
     }
 
     /**
-     * Goes on until the JVM is told to end (SIGINT, SIGTERM), which then waits for an orderly stop.
+     * Runs until the JVM gets SIGINT or SIGTERM, which then waits for a clean shutdown.
      *
-     * @throws IOException if the part ended by itself, or cannot begin again
+     * @throws IOException if the part stopped unexpectedly, or cannot start again
      */
     public void run() throws IOException {
         ActorSystem<?> running = current();

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The directory that a user gives a Safekeeper's process: the Safekeeper's own files, which the Safekeeper locks, the
- * process's {@code logs}, and {@code node.json}, which says whose it is. The votes of one Safekeeper must never be given as
- * another's, so a directory is for one id for ever.
+ * The data directory of a Safekeeper process. It holds the Safekeeper's own files, which the Safekeeper locks, the
+ * {@code logs}, and {@code node.json} with the Safekeeper ID. A directory keeps its ID permanently, because one
+ * Safekeeper's votes must never count as another's.
  */
 public final class SafekeeperHome {
 

@@ -21,7 +21,7 @@ final class StoreReports {
 
     private record Said(StoreReport report, long at) {}
 
-    /** By store: a new one may be there beside the one that has its seat still. */
+    /** Keyed by data directory, because a replacement may run beside the Safekeeper that still holds the ID. */
     private final Map<String, Said> reports = new ConcurrentHashMap<>();
 
     StoreReports(MeterRegistry meters) {
@@ -62,7 +62,7 @@ final class StoreReports {
                 .orElse(Double.NaN);
     }
 
-    /** For operators: who is being filled, and who waits for what. */
+    /** Returns lines for operators about Safekeepers that are copying databases or waiting. */
     List<String> news() {
         return fresh().stream()
                 .map(StoreReport::news)

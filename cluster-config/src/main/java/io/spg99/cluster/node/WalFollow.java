@@ -27,7 +27,7 @@ final class WalFollow implements WalProvider.Following {
 
     private static final Logger LOG = LoggerFactory.getLogger(WalFollow.class);
 
-    /** Before Safekeepers that had nothing more to say are asked again. */
+    /** The pause before Safekeepers that had no more WAL are asked again. */
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);

@@ -36,9 +36,9 @@ public record IssuedIdentities(Path directory) implements Identities {
     }
 
     /**
-     * A new key for each certificate that a new one is due for.
+     * Generates a new key for each certificate that is due for renewal.
      *
-     * @param names of the identities to look at
+     * @param names the identities to check
      */
     public Map<String, SigningRequest> due(Collection<String> names, Clock clock) throws IOException {
         Map<String, SigningRequest> due = new TreeMap<>();
@@ -50,7 +50,7 @@ public record IssuedIdentities(Path directory) implements Identities {
         return due;
     }
 
-    /** As which clients from outside know this node; empty if none do. */
+    /** Returns the names by which clients reach this node; empty if they do not. */
     public List<String> hosts() throws IOException {
         Path outside = PlatformPki.files(directory, PlatformPki.GATEWAY_SERVER).certificate();
         return Files.exists(outside) ? PlatformPki.issuedFor(outside) : List.of();

@@ -41,7 +41,7 @@ public final class Pem {
         }
     }
 
-    /** Of the first certificate in the text: SHA-256 in hexadecimal digits. */
+    /** Returns the SHA-256 of the first certificate in the text, in hexadecimal. */
     public static String fingerprint(String certificate) throws IOException {
         return fingerprint(content(certificate));
     }

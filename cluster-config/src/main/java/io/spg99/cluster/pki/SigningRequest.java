@@ -16,7 +16,7 @@ import org.bouncycastle.pkcs.PKCSException;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
-/** A new key pair of a node, whose public half goes to the authority as PKCS#10. What else that says is not looked at. */
+/** A node's new key pair. The public key goes to the CA as a PKCS#10 request, whose other fields are ignored. */
 public final class SigningRequest {
 
     private static final X500Name NOBODY = new X500Name("CN=node");
@@ -60,9 +60,9 @@ public final class SigningRequest {
     }
 
     /**
-     * The key in somebody's request, who has shown that the other half is theirs.
+     * Returns the public key of a request, after checking that the sender has the private key.
      *
-     * @throws IOException what is wrong with it, in words for its sender
+     * @throws IOException with a message for the sender, if the request is invalid
      */
     public static PublicKey key(String text) throws IOException {
         try {

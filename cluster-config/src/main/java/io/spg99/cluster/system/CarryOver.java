@@ -34,7 +34,7 @@ public final class CarryOver {
 
     private static final Logger LOG = LoggerFactory.getLogger(CarryOver.class);
 
-    /** Says in the system database that it has everything. */
+    /** Marks in the system database that the migration is complete. */
     private static final String DONE = "catalog.carried_over";
 
     /** Tables, and those they refer to. */

@@ -36,11 +36,11 @@ final class EarlierJournal implements AutoCloseable {
         this.connection = connection;
     }
 
-    /** Blocks until it serves, for longer if it was not shut down in order. */
+    /** Blocks until the server accepts connections, which takes longer after a crash. */
     static EarlierJournal open(PostgresBinaries binaries, OsUser user, Path directory, String password)
             throws IOException {
         PostgresProcess.removeRemains(directory);
-        // A copy of the directory may be somebody else's.
+        // A copied directory may belong to another user.
         user.ownTree(directory);
         Files.deleteIfExists(directory.resolve("postmaster.pid"));
         int port = FreePort.on(InetAddress.getLoopbackAddress());

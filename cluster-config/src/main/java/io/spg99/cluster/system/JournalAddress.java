@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 /** Where journal and catalog are, for PgJDBC. */
 public record JournalAddress(String jdbcUrl, String user, String password) {
 
-    /** Of a node that reads neither. */
+    /** For a node that uses neither the journal nor the catalog. */
     public static final JournalAddress NONE = new JournalAddress("", "", "");
 
-    /** As psql and its like take it. PgJDBC has user and password beside it. */
+    /** The URI form of libpq. PgJDBC needs the user and password separately. */
     private static final Pattern URI_FORM =
             Pattern.compile("postgres(?:ql)?://(?:(?<user>[^:@/]*)(?::(?<password>[^@/]*))?@)?(?<rest>[^@]+)");
 
@@ -24,9 +24,9 @@ public record JournalAddress(String jdbcUrl, String user, String password) {
                     + " or jdbc:postgresql://host:5432/database with spg99.catalog.user and spg99.catalog.password";
 
     /**
-     * An operator's own PostgreSQL, if {@code spg99.catalog.url} names one.
+     * Returns the operator's own PostgreSQL, if {@code spg99.catalog.url} names one.
      *
-     * @throws UserError if it is no address
+     * @throws UserError if the URL is invalid
      */
     public static Optional<JournalAddress> named(Config settings) {
         Config catalog = settings.getConfig("spg99.catalog");

@@ -53,10 +53,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class SystemDatabase {
 
-    /** Of the database and of the role that owns it. */
+    /** The name of the database and of its owner. */
     static final String NAME = "spg99";
 
-    /** In logs and names of directories. */
+    /** The id in logs and directory names. */
     public static final String ID = "system";
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemDatabase.class);
@@ -73,7 +73,7 @@ public final class SystemDatabase {
     private static final SupervisorStrategy AGAIN =
             SupervisorStrategy.restartWithBackoff(Duration.ofMillis(100), Duration.ofSeconds(5), 0.1);
 
-    /** A look costs its server a process. */
+    /** Each probe starts a server process. */
     private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
 
     private static final Database.Command LOOK = new Database.FromGateway(new LeaseCommand.Unanswered(ID));
@@ -88,7 +88,7 @@ public final class SystemDatabase {
 
     private record Promised(Base base, int generation) implements Message {}
 
-    /** Nobody but this platform uses it: whether it answers must be looked at. */
+    /** Triggers a probe. Only the platform uses this database, so no client would report that it hangs. */
     private enum Look implements Message {
         INSTANCE
     }
@@ -127,7 +127,7 @@ public final class SystemDatabase {
         this.surroundings = surroundings;
     }
 
-    /** On each node that may have it. What is told to the actor reaches the one that there is. */
+    /** Called on each node that may host the database. The returned ref reaches the single running actor. */
     public static ActorRef<Database.Command> start(
             ActorSystem<?> system, DatabaseServices services, Surroundings surroundings) {
         Behavior<Message> behavior = Behaviors.supervise(Behaviors.<Message>setup(context ->
@@ -190,7 +190,7 @@ public final class SystemDatabase {
         if (word.command() instanceof Database.Leave) {
             return Behaviors.stopped();
         }
-        // Who is not answered asks again.
+        // A sender that gets no reply asks again.
         if (!stash.isFull()) {
             stash.stash(word);
         }
@@ -216,7 +216,7 @@ public final class SystemDatabase {
                 })));
     }
 
-    /** Not all need answer: one that is too low is refused, and the next one is higher. */
+    /** Not all Safekeepers need to answer. A number that is too low is refused, and the next attempt is higher. */
     private void askPromised(Base base) {
         List<CompletableFuture<Integer>> answers = surroundings.safekeepers().reachable().values().stream()
                 .map(safekeeper -> promised(safekeeper, base.timeline()))

@@ -30,7 +30,7 @@ public final class SystemTimeline {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Of {@link Begin}. */
+    /** The format version of {@link Begin}. */
     private static final int FORMAT = 1;
 
     private static final int ID_BYTES = 16;
@@ -53,7 +53,7 @@ public final class SystemTimeline {
         this.id = id;
     }
 
-    /** @param masterKey tells one platform's from another's that has the same bucket */
+    /** @param masterKey distinguishes platforms that share a bucket */
     public static TimelineId id(byte[] masterKey) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -76,7 +76,7 @@ public final class SystemTimeline {
         return "system/" + id + "/created";
     }
 
-    /** What was decided by whoever came first; decides it if nobody has. */
+    /** Returns the stored base, or stores a new one. The first writer wins. */
     Base base(NewBase bases) throws IOException {
         try {
             return read();

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way from one node to the system database, wherever its writer is now. To the database it is one more Gateway, with a lease; to
- * PgJDBC a factory of sockets: whoever loses a connection makes another, and waits in doing so until there is a writer.
+ * Connects one node to the system database, wherever its writer runs. The database sees it as one more Gateway with a
+ * lease, and PgJDBC as a socket factory. Opening a connection waits until there is a writer.
  */
 public final class SystemWriter implements LeaseHolder, AutoCloseable {
 
@@ -45,7 +45,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     /** PgJDBC makes its factories by name, and hands them a text: that finds the node's own here. */
     private static final Map<String, SystemWriter> BY_ID = new ConcurrentHashMap<>();
 
-    /** Whoever wants a connection longer than that asks again. */
+    /** After this time a caller must try again. */
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration ACQUIRE_RETRY = Duration.ofSeconds(1);
@@ -61,7 +61,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
 
     private Optional<ActorRef<GatewayRegistry.Command>> registry = Optional.empty();
 
-    /** By generation of the writer. Nobody says when one is closed: that is seen when the next is added. */
+    /** The open sockets, with their writer's generation. Closed ones are removed when the next is added. */
     private final Map<Socket, Integer> open = new ConcurrentHashMap<>();
 
     /** @param identity a Gateway's: with it any role may log in */
@@ -70,7 +70,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         BY_ID.put(id, this);
     }
 
-    /** @throws IllegalStateException if it is closed: unlike an I/O error this is no reason to try again */
+    /** @throws IllegalStateException if it is closed; unlike an I/O error, this must not be retried */
     static SystemWriter of(String id) {
         SystemWriter writer = BY_ID.get(id);
         if (writer == null) {
@@ -79,7 +79,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         return writer;
     }
 
-    /** For PgJDBC: the host says nothing, and encryption is the socket's own affair. */
+    /** The host in the URL is ignored, and the socket handles encryption itself. */
     public JournalAddress address() {
         return new JournalAddress(
                 "jdbc:postgresql://localhost/" + SystemDatabase.NAME
@@ -131,7 +131,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         ask();
     }
 
-    /** A machine that has vanished does not say so: whoever waits for an answer from it would wait for long. */
+    /** Closes the sockets of a lost writer. A vanished machine closes none, so their users would wait a long time. */
     private void cut(int generation) {
         open.forEach((socket, of) -> {
             if (of <= generation) {
@@ -235,7 +235,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         }
     }
 
-    /** Nobody who still wants a connection gets one. */
+    /** Callers that still wait for a connection fail. */
     @Override
     public void close() {
         BY_ID.remove(id);

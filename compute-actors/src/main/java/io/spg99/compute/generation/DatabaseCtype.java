@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Databases that older base images made have the LC_CTYPE {@code C}, with which text search and pg_trgm know no letters but those of
- * ASCII. Where nothing was computed with it, it becomes {@code C.UTF-8} before the first client is let in. Elsewhere indexes have to be made
- * anew, which takes as long as it takes: the owner says when, by calling {@code spg99.renew_ctype()}.
+ * Databases from older base images have the LC_CTYPE {@code C}, with which text search and pg_trgm recognize only ASCII
+ * letters. If nothing depends on it, it becomes {@code C.UTF-8} before the first client is admitted. Otherwise indexes
+ * must be rebuilt, which can take long, so the owner chooses when by calling {@code spg99.renew_ctype()}.
  */
 final class DatabaseCtype {
 
@@ -62,7 +62,7 @@ final class DatabaseCtype {
         }
     }
 
-    /** Changes it, or lets the owner do that. A database is as usable without: what fails here is no reason not to start. Blocks. */
+    /** Changes the LC_CTYPE, or lets the owner do so. A failure does not prevent the start. Blocks. */
     static void renew(GenerationSpec spec, Path socket) {
         try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS)) {
             connection.setAutoCommit(false);

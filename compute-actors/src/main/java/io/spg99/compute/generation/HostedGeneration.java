@@ -50,7 +50,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     private final TimerScheduler<Message> timers;
     private final ActorRef<GenerationCommand> generation;
 
-    /** The last thing that it says. */
+    /** The generation's final event. */
     private Optional<GenerationEvent.Ended> ended = Optional.empty();
 
     /** @param generation one that reports to the actor it is given */

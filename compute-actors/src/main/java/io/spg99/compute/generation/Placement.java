@@ -29,7 +29,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 public final class Placement
         implements BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> {
 
-    /** One may fail by chance, and here it is made again soonest. */
+    /** A single failure may be chance, and a local retry is the fastest. */
     private static final int FAILURES_HERE = 2;
 
     /** @param host empty: here */
@@ -41,10 +41,10 @@ public final class Placement
 
     private final BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here;
 
-    /** Those that have not ended. */
+    /** The generations that have not ended. */
     private final Map<Run, Place> running = new ConcurrentHashMap<>();
 
-    /** By writer, until its end: where its candidates have been. */
+    /** The nodes that each running writer's candidates have used. */
     private final Map<Run, List<Place>> tried = new ConcurrentHashMap<>();
 
     private volatile List<Place> places = List.of(Place.HERE);
@@ -95,7 +95,7 @@ public final class Placement
         return places.size();
     }
 
-    /** One after the other: of two that begin at once the second has to see where the first one went. */
+    /** Synchronized, because the second of two simultaneous placements must see the first. */
     private synchronized Place place(Run run, GenerationSpec spec) {
         Place place = choose(spec);
         running.put(run, place);
@@ -118,7 +118,7 @@ public final class Placement
         return best;
     }
 
-    /** One after the other, this one last; not all databases of this node begin with the same. */
+    /** Tries the nodes in turn, this one last. Different databases start with different nodes. */
     private Place another(GenerationSpec spec) {
         List<Place> others =
                 places.stream().filter(place -> !place.equals(Place.HERE)).toList();

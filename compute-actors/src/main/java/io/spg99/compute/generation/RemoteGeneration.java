@@ -32,7 +32,7 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
     /** As long as a Database actor waits before it stops what it has killed. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
 
-    /** A Database actor says a few things at most before it has heard anything. */
+    /** A Database actor sends only a few commands before the first reply. */
     private static final int MAX_EARLY = 16;
 
     sealed interface Message {}

@@ -32,7 +32,7 @@ final class SpareServers implements AutoCloseable {
     /** A new one is made when the start that used the last one is likely over. */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
 
-    /** From its launch to waiting takes some 10 ms. */
+    /** A server needs about 10 ms from its launch until it is held. */
     private static final Duration HELD_DEADLINE = Duration.ofSeconds(30);
 
     private static final Duration STOP_DEADLINE = Duration.ofSeconds(3);
@@ -117,7 +117,7 @@ final class SpareServers implements AutoCloseable {
         if (waiting.get() != null) {
             return;
         }
-        // Nobody else's: what runs there is killed when it is removed.
+        // The directory must be exclusive, because removing it kills the processes that run in it.
         Path place = directory.resolve(UUID.randomUUID().toString());
         try {
             FileTree.makeOpen(directory);

@@ -56,13 +56,16 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** PostgreSQL's superuser; local connections only. */
     public static final String SUPERUSER = "spg99_agent";
 
-    /** What the user's database is called before its first start. */
+    /** The name of the user's database before its first start. */
     public static final String USER_DATABASE = "spg99_user";
 
     /** The superuser's own database. No user's database can have this name. */
     public static final String AGENT_DATABASE = "spg99-agent";
 
-    /** In PGDATA: what the agent tells the extension spg99. Empty in an image, so that no start makes a file for it. */
+    /**
+     * The file in PGDATA through which the agent informs the extension spg99. An image has an empty one, so that no
+     * start has to create it.
+     */
     public static final String STATUS_FILE = "spg99_status";
 
     private static final Logger LOG = LoggerFactory.getLogger(BaseImages.class);
@@ -79,7 +82,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** New spares wait until the start that used the last one is likely over: they compete for the same disk. */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
 
-    /** In an image's directory: the boot of the machine in which it was written. */
+    /** The file in an image's directory that names the machine boot during which it was written. */
     private static final String BOOT = "boot";
 
     private static final Duration COPY_DEADLINE = Duration.ofMinutes(1);
@@ -191,7 +194,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return Optional.empty();
     }
 
-    /** Makes {@code pgdata}, which was {@linkplain #layOut laid out} and is not used yet, what the timeline begins with. Blocks. */
+    /** Turns {@code pgdata}, a {@linkplain #layOut fresh copy} of the image, into the start of the timeline. Blocks. */
     public void materialize(String image, TimelineBase base, Path pgdata) throws IOException {
         Cached cached = load(image);
         if (!cached.info().start().equals(base.start()) || cached.info().segmentSize() != base.segmentSize()) {
@@ -412,7 +415,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         }
     }
 
-    /** One that is not is made anew, and replaced. */
+    /** A damaged image is created again and replaced. */
     private static boolean isSound(Path prepared) {
         try {
             return Files.exists(prepared) && ImageArchive.verify(prepared);

@@ -8,7 +8,7 @@ import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.readthrough.RelationFile;
 import java.util.function.ToLongFunction;
 
-/** What a node's read-through caches together say: metrics {@code spg99_read_through_…}. Counters are of blocks of 8 kB. */
+/** The metrics {@code spg99_read_through_…}, summed over a node's caches. Counters are in blocks of 8 kB. */
 final class ReadThroughMetrics {
 
     private ReadThroughMetrics() {}

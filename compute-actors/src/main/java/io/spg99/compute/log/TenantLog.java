@@ -16,8 +16,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Picks from a server's log what its tenant has caused, and keeps it until it is taken. What comes too fast is counted and left out:
- * whoever writes to the log waits for its reader.
+ * Selects the lines of a server's log that its tenant has caused, and keeps them until they are taken. Lines above the
+ * rate limit are counted and dropped, because a slow reader would block the server.
  */
 public final class TenantLog {
 
@@ -47,7 +47,7 @@ public final class TenantLog {
     /** The postmaster's word of a process that crashed, or that the machine has killed for want of memory. */
     private static final String CRASHED = "server process (PID ";
 
-    /** A library says to the agent what is no tenant's matter. */
+    /** The prefix of lines from our libraries to the agent, which tenants do not see. */
     private static final String PLATFORM = "spg99_";
 
     /** Characters of a message that are kept. */
@@ -62,7 +62,7 @@ public final class TenantLog {
     /** Characters taken at once: they travel in one message between nodes. */
     private static final int AT_ONCE = 50_000;
 
-    /** Of a steady stream, beyond the first {@link #WAITING}. */
+    /** The sustained rate limit, after a burst of {@link #WAITING} lines. */
     static final int PER_SECOND = 20;
 
     private static final Duration PER_LINE = Duration.ofSeconds(1).dividedBy(PER_SECOND);
@@ -95,7 +95,7 @@ public final class TenantLog {
     /** Whether the last message was kept, so that its further lines belong to the last one that waits. */
     private boolean open;
 
-    /** @param places directories of this machine, which nobody else needs to know */
+    /** @param places directories of this machine, which are hidden from the tenant */
     public TenantLog(Clock clock, List<String> places) {
         this.clock = clock;
         this.places = List.copyOf(places);
@@ -198,7 +198,7 @@ public final class TenantLog {
         return taken;
     }
 
-    /** What stands in the place of lines that were left out. */
+    /** Returns the line that stands in for dropped lines. */
     public static Optional<LogLine> missing(long lines, Instant now) {
         return lines == 0
                 ? Optional.empty()

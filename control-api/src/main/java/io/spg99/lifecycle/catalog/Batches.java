@@ -23,10 +23,10 @@ final class Batches<T> {
 
     private record Item<T>(T value, CompletableFuture<Done> written) {}
 
-    /** Things that wait, some MB at most while the catalog is away; further ones are refused. */
+    /** The queue limit, which bounds memory to a few MB while the catalog is unavailable. */
     private static final int WAITING = 10_000;
 
-    /** Of one transaction: others want their rows, too. */
+    /** The limit for one transaction, so that it does not lock rows for long. */
     private static final int MOST = 200;
 
     private final Sql sql;
@@ -100,7 +100,7 @@ final class Batches<T> {
         alone = batch.size();
     }
 
-    /** By something in it, and not because nobody can be asked. */
+    /** Returns true if an item caused the failure, and false if the catalog is unavailable. */
     private static boolean isSpoilt(Throwable failure) {
         return !(failure instanceof CatalogUnavailable)
                 || (failure.getCause() instanceof SQLException refused

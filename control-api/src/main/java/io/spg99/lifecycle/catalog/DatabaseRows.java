@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** The list of databases: who has which, and what their actors last said. */
+/** The catalog's table of databases, with their tenants and their last reported state. */
 public final class DatabaseRows implements DatabaseCatalog {
 
     static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, t.deleting"

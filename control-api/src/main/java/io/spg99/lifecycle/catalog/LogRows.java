@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What servers have logged for their tenants: the newest {@link #KEPT_EACH} lines of each database, {@link #KEPT} of all. Written in
- * batches, one at a time; while one is being written the next one gathers, up to {@link #WAITING} lines, and what comes then is counted.
+ * Stores the tenants' log lines: the newest {@link #KEPT_EACH} of each database, and {@link #KEPT} in total. One batch
+ * is written at a time while the next collects up to {@link #WAITING} lines. Further lines are only counted.
  */
 public final class LogRows {
 
@@ -35,10 +35,10 @@ public final class LogRows {
     /** Some hundred MB. */
     private static final long KEPT = 1_000_000;
 
-    /** Some MB at most, while the catalog is away. */
+    /** Bounds memory to a few MB while the catalog is unavailable. */
     static final int WAITING = 2000;
 
-    /** Old lines are looked for after so many new ones. */
+    /** Old lines are deleted after this many new ones. */
     private static final int CLEAN_AFTER = 1000;
 
     private static final String COLUMNS = "id, at, severity, code, process, message";
@@ -46,7 +46,7 @@ public final class LogRows {
     /** @param id rises in the order in which lines of one database were logged */
     public record Row(long id, LogLine line) {
 
-        /** Whether one who looks for {@code text} finds it here: as the catalog does, in any case of letters. */
+        /** Returns true if the line contains {@code text}, ignoring case as the catalog does. */
         public boolean has(String text) {
             return (line.severity() + " " + line.code() + " " + line.message())
                     .toLowerCase(Locale.ROOT)
@@ -54,7 +54,7 @@ public final class LogRows {
         }
     }
 
-    /** @param stands for how many lines: more than one if it tells of those that are missing */
+    /** @param stands the number of lines represented; more than one for a notice of dropped lines */
     private record Waiting(String databaseId, LogLine line, long stands) {}
 
     private final Sql sql;
@@ -67,7 +67,7 @@ public final class LogRows {
 
     private boolean writing;
 
-    /** Who has got lines since old ones were looked for, and how many; the writer's. */
+    /** The databases with new lines since the last cleanup. Only the writer uses it. */
     private final Set<String> grown = new HashSet<>();
 
     private int written;
@@ -77,7 +77,7 @@ public final class LogRows {
         this.clock = clock;
     }
 
-    /** Does not wait: they are there soon, or never. */
+    /** Does not block. The lines are stored soon, or dropped. */
     void add(String databaseId, List<LogLine> lines) {
         synchronized (this) {
             for (LogLine line : lines) {
@@ -112,7 +112,7 @@ public final class LogRows {
         });
     }
 
-    /** All that waits. If it is nothing, the next line begins a batch, which then tells of those that were lost as well. */
+    /** Takes all waiting lines. If there are none, the next line starts a batch, which also reports dropped lines. */
     private synchronized List<Waiting> next() {
         writing = !waiting.isEmpty();
         if (!writing) {
@@ -132,7 +132,7 @@ public final class LogRows {
     }
 
     private Done write(Connection connection, List<Waiting> batch) throws SQLException {
-        // One that was deleted meanwhile gets no more.
+        // Lines of a database that was deleted meanwhile are skipped.
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.log_line"
                 + " (database_id, at, severity, code, process, message) SELECT id, ?, ?, ?, ?, ? FROM catalog.database"
                 + " WHERE id = ? FOR KEY SHARE")) {
@@ -175,7 +175,7 @@ public final class LogRows {
         }
     }
 
-    /** In order, from one after number {@code id} on. */
+    /** Returns the lines after number {@code id}, oldest first. */
     public CompletionStage<List<Row>> after(String databaseId, long id, int limit) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement("SELECT " + COLUMNS
@@ -188,7 +188,7 @@ public final class LogRows {
         });
     }
 
-    /** The newest ones before number {@code id}, in order: those since a time that have a text. */
+    /** Returns the newest matching lines before number {@code id}, oldest first. */
     public CompletionStage<List<Row>> before(
             String databaseId, long id, Optional<Instant> since, String text, int limit) {
         return sql.transaction(connection -> {

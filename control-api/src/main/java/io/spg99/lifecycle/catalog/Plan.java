@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What an account may have. Compute units and egress are those of a calendar month, in UTC. */
+/** The limits of an account. Compute units and egress apply to a calendar month, in UTC. */
 public enum Plan {
     TRIAL(Optional.of(new Limits(1, 2, 10, 5L << 30))),
     /** Whatever it wants. */
@@ -37,7 +37,7 @@ public enum Plan {
     }
 
     /**
-     * Whoever is about to make a tenant or database. With a plan that has limits, one after the other.
+     * Checks the limit before a tenant or database is created. A plan with limits serializes these creations.
      *
      * @param what {@code tenant} or {@code database}, which is also the name of its table
      */
@@ -65,7 +65,7 @@ public enum Plan {
         return read(connection, "");
     }
 
-    /** One that a newer program has written limits nothing here. */
+    /** An unknown plan, written by a newer version, has no limits here. */
     private static Plan read(Connection connection, String lock) throws SQLException {
         try (PreparedStatement select =
                 connection.prepareStatement("SELECT plan FROM catalog.account WHERE id = ?" + lock)) {

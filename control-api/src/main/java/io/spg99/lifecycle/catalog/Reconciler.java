@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a start, wakes the actors of all databases that were in the middle of something, so that their recovery finishes it:
- * a creation or deletion goes on, a writer that died with its node is noticed. One after the other, in small portions.
+ * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
+ * then completes a creation or deletion, or notices a writer that died with its node.
  */
 public final class Reconciler {
 

@@ -36,8 +36,7 @@ final class Sql implements AutoCloseable {
         config.setMaximumPoolSize(settings.poolSize());
         config.setConnectionTimeout(settings.connectionTimeout().toMillis());
         config.setAutoCommit(true);
-        // Else the pool asks its first connection, and if that is cut just then, sets on all others for ever what it
-        // has not been told.
+        // Otherwise the pool reads this from its first connection. If that one is cut, all others get a wrong value.
         config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         config.addDataSourceProperty("applicationName", "spg99-catalog");
         config.addDataSourceProperty("socketTimeout", "30");
@@ -80,7 +79,7 @@ final class Sql implements AutoCloseable {
 
     private <T> void complete(CompletableFuture<T> result, Work<T> work) {
         try {
-            // Each connection that was open when the server went may be lent once more, and be found dead.
+            // After the server was lost, each pooled connection may be handed out once more and found dead.
             for (int left = connections.getMaximumPoolSize(); !result.isDone(); left--) {
                 tryOnce(result, work, left > 0);
             }
@@ -91,9 +90,9 @@ final class Sql implements AutoCloseable {
         }
     }
 
-    /** Leaves {@code result} open if the connection was lost before anything can have been written, and {@code again} says so. */
+    /** Leaves {@code result} incomplete if {@code again} is set and the connection was lost before any write. */
     private <T> void tryOnce(CompletableFuture<T> result, Work<T> work, boolean again) throws SQLException {
-        // What is not committed when it is closed is rolled back by the pool, which sets autocommit again, too.
+        // At close, the pool rolls back uncommitted work and restores autocommit.
         try (Connection connection = connections.getConnection()) {
             T value;
             try {

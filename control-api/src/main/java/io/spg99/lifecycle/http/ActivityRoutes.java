@@ -14,7 +14,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** What has happened, newest first: the events of {@link EventRoutes}, for who looks back. */
+/** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 final class ActivityRoutes {
 
     private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state");

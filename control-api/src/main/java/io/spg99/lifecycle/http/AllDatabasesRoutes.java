@@ -26,7 +26,7 @@ final class AllDatabasesRoutes {
 
     private static final int SEARCH_LENGTH = 200;
 
-    /** Databases of one page that are asked how they are now; the others are shown as they last said. */
+    /** How many databases of a page are asked for their live state. The others show their last reported state. */
     private static final int ASKED = 100;
 
     private static final long ASK_LIMIT_MILLIS = 1000;
@@ -93,7 +93,7 @@ final class AllDatabasesRoutes {
                         .sum());
     }
 
-    /** One that runs says itself how many connections it has; one that sleeps is left alone. */
+    /** Asks running databases for their live connection count. Sleeping ones are not asked. */
     private CompletionStage<List<DatabaseView>> asTheyAre(List<DatabaseRow> rows) {
         List<CompletableFuture<DatabaseView>> views = new ArrayList<>();
         int asked = 0;

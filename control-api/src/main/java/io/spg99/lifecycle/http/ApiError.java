@@ -5,13 +5,13 @@ import java.util.Set;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** An answer other than success, as the public contract words it. The message says what to do and goes to the user. */
+/** An error response of the API. The message goes to the user, and says what to do. */
 final class ApiError extends RuntimeException {
 
     /** Seconds after which a client may try again. */
     static final int RETRY_AFTER = 2;
 
-    /** Of body, path and headers. */
+    /** The statuses for a body, path or headers that are too large. */
     private static final Set<Integer> TOO_LARGE = Set.of(
             StatusCodes.CONTENT_TOO_LARGE.intValue(),
             StatusCodes.URI_TOO_LONG.intValue(),
@@ -49,7 +49,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.FORBIDDEN, "Forbidden", message, details);
     }
 
-    /** A browser's session is used by a page of somebody else, or by something that is no browser. */
+    /** A browser session is used by another site's page, or by a client that is not a browser. */
     static ApiError otherSite() {
         return forbidden(
                 "the request does not come from the Console's own page: reload the Console, or use an API key",
@@ -110,9 +110,9 @@ final class ApiError extends RuntimeException {
     }
 
     /**
-     * What was sent is not HTTP as this server takes it.
+     * The request is not valid HTTP for this server.
      *
-     * @param status as HTTP has it: for a line or header that is too long, for instance
+     * @param status the HTTP status, for example for a line or header that is too long
      */
     static ApiError unreadable(StatusCode status, String reason) {
         boolean tooLarge = TOO_LARGE.contains(status.intValue());

@@ -36,7 +36,7 @@ record ApiRequest(
         return caller.orElseThrow(() -> new IllegalStateException("route is open: it has no key"));
     }
 
-    /** With a browser's session, not with the key itself. */
+    /** Returns true if the request uses a browser session instead of the key itself. */
     boolean fromConsole() {
         return header("Authorization").isEmpty();
     }

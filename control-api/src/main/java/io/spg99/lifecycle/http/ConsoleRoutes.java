@@ -13,7 +13,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** The Console: its files, and the sessions of the browsers that show it. For the rest it uses the API like anybody else. */
+/** Serves the Console's files and manages its browser sessions. For everything else the Console uses the public API. */
 final class ConsoleRoutes {
 
     private final Catalog catalog;
@@ -85,7 +85,7 @@ final class ConsoleRoutes {
                         .withEntity(ContentTypes.parse(content.type()), gzip ? content.gzipped() : content.bytes()));
     }
 
-    /** With an API key, or with the word of a link that was made with one. */
+    /** Logs in with an API key, or with the token of a login link. */
     private CompletionStage<HttpResponse> login(ApiRequest request) {
         requireOwnPage(request);
         Optional<String> link = request.body().secret("link");

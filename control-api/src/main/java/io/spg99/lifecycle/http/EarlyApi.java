@@ -20,10 +20,10 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * What there is of the API before there is a catalog: that needs Safekeepers, and they must be able to join. Everything else is unavailable
- * until {@link HttpApi#follow} takes its place.
+ * The routes that work before the catalog does. The catalog needs Safekeepers, so nodes must be able to join. All other
+ * routes are unavailable until {@link HttpApi#follow} replaces this.
  *
- * @param apiKey the platform's first, and the only one that is known
+ * @param apiKey the platform's first key, which is the only one known
  */
 public record EarlyApi(
         Health health,

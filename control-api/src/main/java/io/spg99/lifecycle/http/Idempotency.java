@@ -38,7 +38,7 @@ final class Idempotency {
             case Begun.First first -> first(request, word, handler);
             case Begun.Running running -> throw stillRuns();
             case Begun.Different different -> throw usedForAnother();
-            // Only requests for SQL are left so, and this is none.
+            // Only SQL requests are left in this state, so the key was used for another request.
             case Begun.Unanswered unanswered -> throw usedForAnother();
             case Begun.Answered answered ->
                 CompletableFuture.completedStage(Responses.text(StatusCodes.get(answered.status()), answered.body()));

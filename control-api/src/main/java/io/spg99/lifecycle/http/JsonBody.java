@@ -29,7 +29,7 @@ final class JsonBody {
 
     private static final Pattern EMAIL = Pattern.compile("[^@\\s]+@[^@\\s]+");
 
-    /** For texts that people write for people. */
+    /** The maximum length of free text, such as the name of a key. */
     private static final int LABEL_LENGTH = 200;
 
     private final ObjectNode object;
@@ -69,7 +69,7 @@ final class JsonBody {
         }
     }
 
-    /** What a client sent is repeated to it only in part. */
+    /** Shortens a client's text before an error message repeats it. */
     private static String shorten(String text) {
         return text.length() <= 40 ? text : text.substring(0, 40) + "…";
     }
@@ -87,7 +87,7 @@ final class JsonBody {
         });
     }
 
-    /** What people write for people: one line, not too long, not blank. */
+    /** Reads free text, which must be one short line that is not blank. */
     Optional<String> label(String field) {
         return text(field).map(text -> {
             if (text.isBlank() || text.length() > LABEL_LENGTH || text.chars().anyMatch(Character::isISOControl)) {
@@ -149,7 +149,7 @@ final class JsonBody {
         return text(field).map(parsed(field, Times::parse, Times.RULE));
     }
 
-    /** Any text, for what is looked up and never shown. */
+    /** Reads any text. It is for values that are looked up and never shown. */
     Optional<String> secret(String field) {
         return text(field).filter(text -> !text.isEmpty());
     }
@@ -159,7 +159,7 @@ final class JsonBody {
         return node(field).filter(JsonNode::isTextual).map(JsonNode::textValue);
     }
 
-    /** All of it. May hold secrets: not for logs. */
+    /** Returns the whole body. It may contain secrets, so it must not be logged. */
     String text() {
         return object.toString();
     }

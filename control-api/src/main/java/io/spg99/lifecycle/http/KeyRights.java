@@ -6,7 +6,7 @@ import io.spg99.lifecycle.catalog.Scope;
 import java.util.List;
 import java.util.Map;
 
-/** Whether a key may use a route at all. Which tenants it sees there, {@link TenantRoutes#find} says. */
+/** Checks whether a key may use a route. {@link TenantRoutes#find} decides which tenants the key sees. */
 final class KeyRights {
 
     private KeyRights() {}

@@ -58,7 +58,7 @@ final class KeyRoutes {
     private CompletionStage<HttpResponse> link(ApiRequest request) {
         return catalog.browsers()
                 .link(request.key())
-                // After the #, which browsers do not send: it comes into no log.
+                // The token is in the fragment, which browsers do not send, so it reaches no log.
                 .thenApply(word -> Responses.json(StatusCodes.CREATED, Map.of("path", "/#login=" + word)));
     }
 

@@ -16,7 +16,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** A database's statements: those that run, and what all of them took so far. A sleeping database is not woken: nothing runs there. */
+/** A database's running statements and statement statistics. A sleeping database is not woken. */
 final class QueryRoutes {
 
     private static final int DEFAULT_LIMIT = 100;
@@ -33,7 +33,7 @@ final class QueryRoutes {
         String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
         return List.of(
                 Route.of(HttpMethods.GET, all, this::list).query("limit"),
-                // Whoever may stop the database may stop one statement.
+                // A key that may stop the database may also cancel a statement.
                 Route.of(HttpMethods.POST, all + "/{query}/cancel", this::cancel)
                         .needs(Permission.CAN_SCALE));
     }

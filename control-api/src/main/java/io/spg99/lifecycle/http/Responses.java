@@ -66,7 +66,7 @@ final class Responses {
                 .addHeader(RawHeader.create("Retry-After", String.valueOf(ApiError.RETRY_AFTER)));
     }
 
-    /** As answers have it. */
+    /** Serializes a value as in responses. */
     static String write(Object value) {
         try {
             return UNPRINTABLE

@@ -20,7 +20,7 @@ final class SettingsTag {
                         view.poolMode().word()));
     }
 
-    /** @throws ApiError 412 if the request asks for settings that are no longer these */
+    /** @throws ApiError 412 if the settings have changed since the ETag in If-Match */
     static void check(ApiRequest request, DatabaseView view) {
         String tag = of(view);
         boolean right = request.header("If-Match")

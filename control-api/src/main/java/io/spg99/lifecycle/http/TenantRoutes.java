@@ -67,7 +67,7 @@ final class TenantRoutes {
         });
     }
 
-    /** Creates it, or finds it there: who repeats this gets no error. */
+    /** Creates the tenant unless it exists, so that a repeat is not an error. */
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {
         String name = request.name("tenant");
         return changes.submit(
@@ -148,7 +148,7 @@ final class TenantRoutes {
                         }));
     }
 
-    /** Not waited for; what fails here is done by the Reconciler at the next start. */
+    /** Does not wait. If it fails, the Reconciler completes the deletion at the next start. */
     private void deleteDatabase(String databaseId) {
         databases.delete(databaseId, true).whenComplete((reply, failure) -> {
             if (failure != null) {

@@ -66,7 +66,7 @@ final class UsageRoutes {
                                 Responses.json(StatusCodes.OK, json(usage, from, end, limit, plan(request, account))));
     }
 
-    /** Of the account; not for who sees one tenant of it. */
+    /** Returns the account's plan, unless the key is limited to one tenant. */
     private static Optional<String> plan(ApiRequest request, Account account) {
         return Optional.of(account.plan()).filter(plan -> request.key().scope() != Scope.TENANT);
     }
@@ -145,7 +145,7 @@ final class UsageRoutes {
         return json;
     }
 
-    /** Who may do everything everywhere runs the platform: others do not choose how much they may use. */
+    /** Only the operator's global key may change the plan, so that users cannot raise their own limits. */
     private CompletionStage<HttpResponse> choose(ApiRequest request) {
         if (request.key().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(

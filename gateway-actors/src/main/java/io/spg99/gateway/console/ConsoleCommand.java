@@ -33,7 +33,7 @@ public sealed interface ConsoleCommand {
         RESUME,
         /** All its clients are dropped. */
         KILL,
-        /** Server connections are closed as soon as nobody uses them. */
+        /** Closes each server connection as soon as it is unused. */
         RECONNECT
     }
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class GatewayRegistry {
 
-    /** What pools ask. */
+    /** The requests of connection pools. */
     public sealed interface Command {}
 
     /**
@@ -32,7 +32,7 @@ public final class GatewayRegistry {
     public record Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake, Instant since)
             implements Command {
 
-        /** Of somebody who begins to wait now. */
+        /** A client has started to wait. */
         public Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake) {
             this(databaseId, holder, connections, onlyIfAwake, Instant.now());
         }
@@ -61,7 +61,7 @@ public final class GatewayRegistry {
     /** The holder has used this lease since before this actor was there. */
     public record Keep(String databaseId, LeaseHolder holder, int connections, Lease lease) implements Command {}
 
-    /** Somebody who gave leases may be gone: each is renewed at once, which whoever has taken over answers. */
+    /** Renews every lease at once, because the actor that granted it may be gone. Its successor then answers. */
     public enum RenewAll implements Command {
         INSTANCE
     }
@@ -151,7 +151,7 @@ public final class GatewayRegistry {
                         checkout.holder(), checkout.connections(), checkout.onlyIfAwake(), checkout.since()));
     }
 
-    /** For somebody who becomes a holder. */
+    /** Returns the database's actor for a new lease holder. */
     private ActorRef<GatewayDatabase.Command> child(String databaseId) {
         Entry entry = databases.computeIfAbsent(databaseId, this::spawn);
         entry.checkouts++;

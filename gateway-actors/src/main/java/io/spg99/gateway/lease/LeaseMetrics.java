@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What the leases of one Gateway count. */
+/** The lease metrics of one Gateway. */
 public final class LeaseMetrics {
 
     private final AtomicInteger active = new AtomicInteger();

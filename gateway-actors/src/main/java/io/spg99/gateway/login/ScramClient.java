@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 public final class ScramClient {
 
     /**
-     * PostgreSQL's default is 4096, and owners of databases may choose it for their roles. Whoever logs in for others computes it for them:
-     * this many take some tens of milliseconds.
+     * PostgreSQL's default is 4096, and owners can choose another count for their roles. The platform computes the hash
+     * when it logs in for a user, and this many iterations take some tens of milliseconds.
      */
     private static final int MAX_ITERATIONS = 65_536;
 

@@ -30,16 +30,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a writer: its Unix socket on the same machine, or TLS with the Gateway's certificate, login as the
- * tenant's role, then bytes. TLS is negotiated directly (PostgreSQL 17), which saves a round trip. Lives on its pool's
- * event loop.
+ * One connection to a writer, over its Unix socket or over TLS with the Gateway's certificate. It logs in as the
+ * tenant's role and then relays bytes. TLS is negotiated directly (PostgreSQL 17), which saves a round trip. It runs on
+ * its pool's event loop.
  *
- * <p>One that is connected ahead of its lease says nothing of its login before {@link #admit}, and takes no bytes: what a
- * writer shows before it is ready may never have been (rule W8).
+ * <p>A connection that is opened ahead of its lease does not report its login or accept bytes before {@link #admit},
+ * because data that a writer shows before it is ready may not be durable (rule W8).
  */
 final class BackendConnection extends ChannelInboundHandlerAdapter {
 
-    /** What happens to it, told to its session. After {@code refused} or {@code failed} nothing more comes. */
+    /** Receives the connection's events. None follows {@code refused} or {@code failed}. */
     interface Listener {
         /** @param forClient what the client is to see of the login, ReadyForQuery included; the listener frees it */
         void loggedIn(ByteBuf forClient);
@@ -83,7 +83,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private final BackendLogin login = new BackendLogin(BackendReport.PARAMETER);
 
     private Phase phase = Phase.CONNECTING;
-    /** The lease is there: the login may be told of. At first true unless {@code ahead}. */
+    /** True once the lease exists, so that the login may be reported. Initially true unless {@code ahead}. */
     private boolean admitted;
 
     private @Nullable Channel channel;
@@ -110,7 +110,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         return connect(new BackendConnection(gateway, lease, parameters, listener, false), loop);
     }
 
-    /** Begins to connect and log in, no further: there is no lease yet, only the expectation of this one. */
+    /** Connects and logs in ahead of an expected lease, and then waits for it. */
     static BackendConnection connectAhead(
             GatewayContext gateway, Lease expected, Map<String, String> parameters, EventLoop loop, Listener listener) {
         return connect(new BackendConnection(gateway, expected, parameters, listener, true), loop);
@@ -190,12 +190,12 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         return lease;
     }
 
-    /** Begun before there was a lease: that it failed says nothing about the writer that is ready. */
+    /** Returns true if it was opened before the lease. Its failure then says nothing about the ready writer. */
     boolean ahead() {
         return ahead;
     }
 
-    /** The lease is there, or was from the beginning. */
+    /** Returns true once the lease exists. */
     boolean admitted() {
         return admitted;
     }
@@ -205,12 +205,12 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         return key;
     }
 
-    /** What the backend said of its session at its login; empty if it says nothing. */
+    /** Returns the session report from the backend's login; empty if there was none. */
     String firstReport() {
         return login.hiddenValue();
     }
 
-    /** The lease expected is there: goes on as if it were connected with it. */
+    /** Continues as a normal connection, because the expected lease has arrived. */
     void admit() {
         admitted = true;
         if (phase == Phase.HELD && incoming != null && forClient != null) {

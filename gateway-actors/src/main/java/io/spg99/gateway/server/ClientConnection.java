@@ -40,7 +40,7 @@ final class ClientConnection {
 
     final GatewayContext gateway;
     final Channel channel;
-    /** As they were when it began: the password check may be bound to them. */
+    /** The certificates at the time of the accept, because channel binding depends on them. */
     final TlsContexts tls;
     /** For the log. */
     final String id;
@@ -89,7 +89,7 @@ final class ClientConnection {
         return encryption;
     }
 
-    /** The password was right. False if there is no room for another logged-in connection. */
+    /** Called after a correct password. Returns false if the limit of logged-in connections is reached. */
     boolean loggedIn() {
         loginTimeout.cancel(false);
         leave();
@@ -128,7 +128,7 @@ final class ClientConnection {
         return closing || !channel.isActive();
     }
 
-    /** Tells the client, then closes. The first call counts. Logged here, once. */
+    /** Logs the error, sends it to the client and closes. Only the first call has an effect. */
     void fatal(SqlError error) {
         if (closing) {
             return;

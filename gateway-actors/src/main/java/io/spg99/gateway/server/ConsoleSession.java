@@ -48,7 +48,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
     /** Bytes of a message: statements are short. */
     private static final int MAX_MESSAGE = 10_000;
 
-    /** Of the extended protocol, for one client. */
+    /** The limit of one client's prepared statements. */
     private static final int MAX_STATEMENTS = 1000;
 
     /** Longest wait for what a command asks for, beyond its own limit. */
@@ -186,7 +186,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
         }
     }
 
-    /** Whatever came meanwhile is looked at now. */
+    /** Processes the input that arrived in the meantime. */
     private void goOn(ChannelHandlerContext ctx) {
         state = State.READY;
         ctx.channel().config().setAutoRead(true);

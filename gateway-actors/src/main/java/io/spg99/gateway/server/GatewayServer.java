@@ -129,7 +129,9 @@ public final class GatewayServer {
         return started;
     }
 
-    /** Where nobody has said how many threads there are, PostgreSQL is likely to be on the same machine, and needs as much as the Gateway. */
+    /**
+     * Without a configured thread count, PostgreSQL is likely on the same machine and needs as much CPU as the Gateway.
+     */
     private static int threadsOfDatabase(GatewaySettings settings, int threads) {
         return settings.ioThreads() > 0 ? threads : Math.max(1, threads / 2);
     }
@@ -146,7 +148,7 @@ public final class GatewayServer {
         String name = "gateway-" + UUID.randomUUID();
         LeaseSettings leaseSettings = new LeaseSettings(
                 name, settings.times().acquireRetry(), settings.times().backendReconnect());
-        // Where it counts is another place after each join.
+        // The registry behind it changes with each join.
         CompositeMeterRegistry metrics = new CompositeMeterRegistry();
         metrics.add(counting);
         LeaseMetrics leaseMetrics = new LeaseMetrics(metrics);
@@ -236,10 +238,10 @@ public final class GatewayServer {
     }
 
     /**
-     * The cluster has excluded this Gateway's node. Clients stay, and use the server connections that there are; whoever needs more waits
-     * for {@link #joinCluster}.
+     * Called when the cluster has removed this Gateway's node. Clients stay connected and use the existing server
+     * connections. A client that needs a new one waits for {@link #joinCluster}.
      *
-     * @return completes when nothing of the node's ActorSystem is needed any more
+     * @return completes when the node's ActorSystem is no longer needed
      */
     public CompletionStage<Done> leaveCluster() {
         if (stopping.get()) {
@@ -254,7 +256,7 @@ public final class GatewayServer {
         context.apiMark().set(Optional.of(mark));
     }
 
-    /** Goes on as part of another ActorSystem, after {@link #leaveCluster}. */
+    /** Continues in another ActorSystem, after {@link #leaveCluster}. */
     public void joinCluster(
             ActorSystem<?> system, TenantDirectory tenants, DatabaseLeases databases, MeterRegistry counting) {
         List.copyOf(meters.getRegistries()).forEach(meters::remove);
@@ -272,7 +274,7 @@ public final class GatewayServer {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
-    /** What clients have done since the last call; as of a second ago, and all of it once the Gateway has stopped. */
+    /** Returns the traffic since the last call. It lags by a second, and is complete once the Gateway has stopped. */
     public List<Traffic> takeTraffic() {
         return context.pools().takeTraffic();
     }
@@ -293,7 +295,7 @@ public final class GatewayServer {
         return stopped;
     }
 
-    /** A machine with databases is gone: what this Gateway holds of them is looked after at once. */
+    /** Renews all leases at once, because a node with databases is gone. */
     public void renewLeases() {
         context.registry().tell(GatewayRegistry.RenewAll.INSTANCE);
     }
@@ -311,7 +313,7 @@ public final class GatewayServer {
         if (late || context.connections().isEmpty()) {
             // The loops do what they were given before they end.
             context.pools().all().forEach(pool -> pool.loop().execute(pool.traffic()::publish));
-            // In case the actor system is gone already and nobody answers the Stop.
+            // The actor system may be gone already, in which case the Stop gets no reply.
             loops.schedule(this::stopLoops, 1, TimeUnit.SECONDS);
             context.registry().tell(new GatewayRegistry.Stop(this::stopLoops));
         } else {

@@ -259,7 +259,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
         Map<String, String> forBackend = new LinkedHashMap<>(parameters);
         forBackend.remove("replication");
-        // Of a URI, where some drivers pass on whatever they do not know themselves.
+        // Some drivers send every URI parameter that they do not know to the server.
         forBackend.remove("sslrootcert");
         forBackend.put("user", known.pgUser());
         forBackend.put("database", database);

@@ -92,7 +92,7 @@ final class StartupHandler extends ByteToMessageDecoder {
         ctx.writeAndFlush(ctx.alloc().buffer(1).writeByte(ServerMessages.ACCEPT_TLS));
         ctx.pipeline().addFirst(connection.newEncryption());
         if (in.isReadable()) {
-            // The beginning of TLS or nothing at all: somebody in the middle could have put it there to be taken for
+            // Only a TLS handshake may follow, because a man in the middle could inject bytes that are then taken for
             // encrypted data (CVE-2021-23214). A client that has given up sends Terminate.
             ctx.pipeline().fireChannelRead(in.readBytes(in.readableBytes()));
         }

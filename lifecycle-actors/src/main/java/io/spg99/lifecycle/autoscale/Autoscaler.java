@@ -30,10 +30,10 @@ public final class Autoscaler {
      */
     public record Decision(Optional<Profile> profile, String explanation) {}
 
-    /** What a writer used for some time. */
+    /** A writer's resource use over a period. */
     private record Use(double cpus, double memoryMb) {
 
-        /** Of what is scarcer. */
+        /** Returns the larger of the CPU share and the memory share. */
         double share(Capacity of) {
             return Math.max(cpus / of.cpus(), memoryMb / of.memoryMb());
         }
@@ -96,7 +96,7 @@ public final class Autoscaler {
         return down(settings, policy, capacity, current, past);
     }
 
-    /** What was short all the time, whatever the load; or nothing. */
+    /** Describes a resource that was short during the whole window, whatever the load; empty if none was. */
     private static String shortage(AutoscalerSettings settings, List<LoadSample> window) {
         if (window.stream().allMatch(sample -> sample.waiting() > 0)) {
             return "clients wait for server connections, ";
@@ -167,7 +167,7 @@ public final class Autoscaler {
                         >= 0;
     }
 
-    /** What half of the samples reach: a spike, or the first second of a load, is not it. */
+    /** Returns the median, so that a spike or the first second of a load does not count. */
     private static Use usual(List<LoadSample> window) {
         return new Use(median(window, LoadSample::cpus), median(window, LoadSample::memoryMb));
     }

@@ -29,7 +29,7 @@ public final class ColdStarts {
                 .record(duration));
     }
 
-    /** One wake. Phases are those of the attempt that succeeded; {@code total} is from the wish on. */
+    /** One wake. The phases are those of the successful attempt, and {@code total} starts at the wake request. */
     static final class Wake {
         private final Clock clock;
         private final Instant wished;

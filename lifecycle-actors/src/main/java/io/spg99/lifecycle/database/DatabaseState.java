@@ -39,7 +39,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What a Database actor knows from its journal; also the form of its snapshots. */
+/** The persistent state of a Database actor, which is also the format of its snapshots. */
 sealed interface DatabaseState extends LifecycleMessage {
 
     Lifecycle lifecycle();
@@ -61,18 +61,18 @@ sealed interface DatabaseState extends LifecycleMessage {
     }
 
     /**
-     * A database.
+     * A database that exists.
      *
-     * @param spec       as created, with the tunables of now
-     * @param base       empty until it was made; never changes afterwards
-     * @param generation the last one started; never falls
-     * @param writer     present in READY and STOPPING
-     * @param configured version of the managed configuration that the timeline holds; 0 if none, or if it must be looked at
-     * @param failures   starts that failed in a row; zero in READY
-     * @param lastError  why the last start failed or the last writer was lost; empty after a good start
-     * @param lastUsed   as of the last event that tells
-     * @param scale      empty as long as nothing was ever chosen or changed
-     * @param known      of the timeline; empty as long as nothing was ever heard of it
+     * @param spec as created, with the current tunables
+     * @param base empty until it is created; never changes afterwards
+     * @param generation the last one started; never decreases
+     * @param writer present in READY and STOPPING
+     * @param configured the version of the managed configuration in the timeline; 0 if none, or if it must be checked
+     * @param failures consecutive failed starts; zero in READY
+     * @param lastError why the last start failed or the last writer was lost; empty after a successful start
+     * @param lastUsed as of the last event that records it
+     * @param scale empty until a profile is first chosen or changed
+     * @param known what is known of the timeline; empty until its first report
      */
     record Existing(
             Lifecycle lifecycle,
@@ -118,12 +118,12 @@ sealed interface DatabaseState extends LifecycleMessage {
             return scaling().state();
         }
 
-        /** Of the writer, or the last one. */
+        /** Returns the profile of the current or last writer. */
         Profile runningProfile() {
             return scaling().running().orElse(spec.size());
         }
 
-        /** Of the next writer. */
+        /** Returns the profile of the next writer. */
         Profile chosenProfile() {
             return scaling().chosen().orElse(spec.size());
         }
@@ -291,7 +291,7 @@ sealed interface DatabaseState extends LifecycleMessage {
     }
 
     /**
-     * What {@code event} makes of {@code state}.
+     * Returns the state after {@code event}.
      *
      * @throws IllegalStateException if {@link Lifecycle#TABLE} has no such row
      */

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the databases of one node have done since it was last written. Whoever adds something never waits. While it cannot be written
- * measurements are lost, usage is kept and written later, once. From any thread.
+ * Collects the metrics and usage of one node's databases between two writes. Adding never blocks. While the catalog is
+ * unavailable, metrics are dropped, and usage is kept and later written exactly once. Thread-safe.
  */
 public final class MeterBook implements Meter {
 
@@ -49,12 +49,12 @@ public final class MeterBook implements Meter {
     private List<MeterStore.Woken> woken = new ArrayList<>();
     private Map<Key, MeterStore.Used> used = new HashMap<>();
     private long number;
-    /** To be written again: nobody knows whether it was. */
+    /** A batch to write again, because the outcome of its write is unknown. */
     private Optional<MeterStore.Batch> unsure = Optional.empty();
 
     private boolean writing;
     private CompletionStage<Done> last = CompletableFuture.completedStage(Done.getInstance());
-    /** It was said that nothing can be written. */
+    /** True once a failure to write has been logged. */
     private boolean failing;
 
     public MeterBook(MeterStore store, Clock clock) {
@@ -105,7 +105,7 @@ public final class MeterBook implements Meter {
         }
     }
 
-    /** What clients have done at a Gateway of this node. */
+    /** Adds the client traffic of this node's Gateway. */
     public void add(Traffic traffic) {
         measured(
                 traffic.databaseId(),
@@ -122,7 +122,7 @@ public final class MeterBook implements Meter {
         return store.exhausted();
     }
 
-    /** Writes what there is, or goes on with the last batch if that is still on its way. Never fails. */
+    /** Writes what was collected, or joins the write that is in progress. Never fails. */
     public synchronized CompletionStage<Done> flush() {
         if (writing) {
             return last;

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How much of the past is shown, and in steps of what length: as short as can be with {@link #MAX_POINTS} of them.
+ * The range of a metrics query and its step, which is the shortest that gives at most {@link #MAX_POINTS} points.
  *
- * @param range  up to now
- * @param step   of what is shown
- * @param source of what is kept and made into it
+ * @param range the period up to now
+ * @param step the step of the result
+ * @param source the step of the stored data that is aggregated
  */
 public record Resolution(Duration range, Duration step, Duration source) {
 
@@ -38,7 +38,7 @@ public record Resolution(Duration range, Duration step, Duration source) {
             Duration.ofHours(1),
             Duration.ofHours(2));
 
-    /** Empty if it is no such time. */
+    /** Returns nothing if the text is not a valid range. */
     public static Optional<Resolution> parse(String text) {
         return Durations.parse(text)
                 .filter(range -> range.compareTo(SHORTEST) >= 0 && range.compareTo(LONGEST) <= 0)
@@ -54,7 +54,7 @@ public record Resolution(Duration range, Duration step, Duration source) {
         return new Resolution(range, step, step.compareTo(MINUTE) < 0 ? MeterBook.STEP : MINUTE);
     }
 
-    /** Of the step that it is now. */
+    /** Returns the end of the current step. */
     public Instant end(Instant now) {
         return floor(now, step).plus(step);
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a server says to its client, message by message: for who is a client of the Gateway. */
+/** A message from a server to its client, for code that is a client of the Gateway. */
 public sealed interface BackendMessage {
 
     /** @param data of SASL, which is ASCII; empty where the kind has none */
@@ -18,7 +18,7 @@ public sealed interface BackendMessage {
             SASL,
             SASL_CONTINUE,
             SASL_FINAL,
-            /** One that no Gateway asks a tenant for. */
+            /** A method that the Gateway never requests from a tenant. */
             OTHER
         }
     }
@@ -74,11 +74,11 @@ public sealed interface BackendMessage {
         COPY_IN,
         /** Data come outside of any row. */
         COPY_OUT,
-        /** What a client may pass over. */
+        /** A message that a client may ignore. */
         OTHER
     }
 
-    /** @throws IndexOutOfBoundsException if the message is shorter than what it says of itself */
+    /** @throws IndexOutOfBoundsException if the message is shorter than its contents require */
     static BackendMessage read(FrameDecoder.Frame frame) {
         ByteBuf body = frame.body();
         return switch (frame.type()) {

@@ -50,10 +50,10 @@ public final class InternalQuery {
     private @Nullable ByteBuf notifications;
     private @Nullable Result result;
     private long rowBytes;
-    /** What is still to come of a message that is not kept. */
+    /** The remaining bytes of a message that is discarded. */
     private int skipBytes;
 
-    /** Takes over the buffer. Nothing after the answer's ReadyForQuery is looked at. */
+    /** Takes ownership of the buffer. Bytes after the answer's ReadyForQuery are not parsed. */
     public void feed(ByteBuf bytes, BiConsumer<String, String> parameters) {
         ByteBuf in = incoming == null ? Unpooled.buffer(bytes.readableBytes()) : incoming;
         incoming = in;
@@ -107,7 +107,7 @@ public final class InternalQuery {
         };
     }
 
-    /** What came behind the answer; freed by the caller. */
+    /** Returns the bytes that followed the answer. The caller releases them. */
     public Optional<ByteBuf> takeRest() {
         ByteBuf in = incoming;
         if (in == null || !in.isReadable()) {

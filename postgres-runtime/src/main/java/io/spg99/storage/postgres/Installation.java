@@ -185,7 +185,7 @@ record Installation(Path root, Layout layout, String version) {
         return icu.find() ? "installed-icu" + icu.group(1) : "installed";
     }
 
-    /** Sorted by name. What is not a directory has none. */
+    /** Returns the entries sorted by name; none if it is not a directory. */
     static List<Path> children(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();

@@ -161,8 +161,8 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
     }
 
     /**
-     * Writes a file that only this user and root may read; one that is there is overwritten. It is not emptied first: ext4 gives such a
-     * file its blocks when it is closed, and whoever closes it waits for most of a millisecond.
+     * Writes a file that only this user and root can read. An existing file is overwritten without truncation, because
+     * ext4 allocates the blocks of a truncated file at close, which takes most of a millisecond.
      */
     public void writePrivate(Path file, byte[] content) throws IOException {
         try (SeekableByteChannel channel = Files.newByteChannel(
@@ -181,10 +181,10 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
     }
 
     /**
-     * The directory that {@link #record} has written down. Whoever wrote may have been killed in the middle: half a path names another
-     * directory, and nothing at all the working directory, which nobody must take for one of ours and remove.
+     * Returns the directory that {@link #record} has written. An incomplete record is ignored: half a path names
+     * another directory, and an empty one names the working directory, which must never be removed.
      *
-     * @return empty if there is no record, or no whole one
+     * @return empty if there is no complete record
      */
     public static Optional<Path> recorded(Path file) throws IOException {
         if (!Files.exists(file)) {

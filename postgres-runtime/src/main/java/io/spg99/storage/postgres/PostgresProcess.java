@@ -58,7 +58,7 @@ public final class PostgresProcess {
     private static final String HELD = "spg99_guard: held";
     private static final String PORT_TAKEN = "Address already in use";
 
-    /** What the dynamic linker says of a library that it goes on without. */
+    /** The dynamic linker's message for a library that it skips. */
     private static final String NOT_LOADED = "from LD_PRELOAD cannot be preloaded";
 
     /**
@@ -183,10 +183,10 @@ public final class PostgresProcess {
     }
 
     /**
-     * Lets a held server listen and start its first processes. Files may still be laid, and its control file exchanged, until it
-     * is told to {@link #recover}. Does not block.
+     * Lets a held server listen and start its first processes. Files may still be written, and its control file
+     * replaced, until it is told to {@link #recover}. Does not block.
      *
-     * @param settings override what it was started with; with {@code data_directory} if that was renamed
+     * @param settings override those of its start; they include {@code data_directory} if that was renamed
      */
     public void proceed(Map<String, String> settings) throws IOException {
         tell(settings);
@@ -220,7 +220,7 @@ public final class PostgresProcess {
         log = sink;
     }
 
-    /** A held server that is not to go on ends when its input does; the others have none. */
+    /** An abandoned held server exits when its input is closed. Other servers have no input. */
     private void giveUp() {
         try {
             process.getOutputStream().close();
@@ -229,7 +229,7 @@ public final class PostgresProcess {
         }
     }
 
-    /** What PostgreSQL and its tools run with: nothing of our own environment. */
+    /** The environment of PostgreSQL and its tools, which inherits nothing from ours. */
     public static Map<String, String> environment() {
         return Map.of("LC_ALL", "C", "PGTZ", "UTC", "TZ", "UTC", "PATH", "/usr/bin:/bin");
     }
@@ -330,18 +330,17 @@ public final class PostgresProcess {
      * @throws IOException if the request could not be written
      */
     public void promote() throws IOException {
-        // Whoever makes it, PostgreSQL may remove it: the directory is PostgreSQL's. It may do so before our signal, as
-        // its
-        // own processes signal the postmaster, too.
+        // PostgreSQL owns the directory, so it can remove the file whoever created it. It may do so before our signal,
+        // because its own processes also signal the postmaster.
         Files.createFile(launch.dataDirectory().resolve("promote"));
         signal("USR1");
     }
 
     /**
-     * Removes what a server that did not end in order leaves behind: processes that still run in its data directory, and
-     * its shared memory segment. Blocks, up to 5 s. Files stay.
+     * Removes the processes and the shared memory segment that a crashed server has left. Files are kept. Blocks for up
+     * to 5 s.
      *
-     * @param dataDirectory nobody else's: every {@code postgres} process that has it as its working directory is killed
+     * @param dataDirectory must be exclusive: every {@code postgres} process with this working directory is killed
      */
     public static void removeRemains(Path dataDirectory) throws IOException {
         // The search goes through all of the machine's processes: thousands, where many databases are awake.
@@ -387,8 +386,8 @@ public final class PostgresProcess {
         Set<ProcessHandle> found = new LinkedHashSet<>();
         try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
             all.filter(handle -> serves(handle.pid(), directory)).forEach(handle -> {
-                // Each look for descendants goes through the whole process table; whose ancestor was found has been
-                // found with it.
+                // Each search for descendants scans the process table, so processes that were already found are
+                // skipped.
                 if (found.add(handle)) {
                     try (Stream<ProcessHandle> children = handle.descendants()) {
                         children.forEach(found::add);
@@ -400,8 +399,8 @@ public final class PostgresProcess {
     }
 
     /**
-     * By working directory, or by command line, which everybody may read. Where both are known the former counts: the directory
-     * of a held server is renamed.
+     * Matches by working directory, or by the command line, which all users can read. The working directory takes
+     * precedence, because the directory of a held server is renamed.
      */
     private static boolean serves(long pid, Path directory) {
         Path proc = Path.of("/proc", Long.toString(pid));
@@ -506,7 +505,7 @@ public final class PostgresProcess {
         builder.environment().clear();
         Process watchdog = builder.start();
         process.onExit().thenRun(() -> {
-            // A word before the end of input: the server is gone, its pid may be somebody else's soon.
+            // A line before the end of input tells the watchdog that the server is gone and its pid may be reused.
             try (OutputStream out = watchdog.getOutputStream()) {
                 out.write("ended\n".getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {

@@ -84,7 +84,7 @@ public final class QuorumProtocol {
     }
 
     private enum Tick implements QuorumCommand.Private {
-        /** Asks again whoever did not answer. */
+        /** Repeats the request to Safekeepers that did not answer. */
         RETRY,
         /** The third promise did not come in time to help. */
         DECIDE,
@@ -93,10 +93,10 @@ public final class QuorumProtocol {
 
     private static final int MOST_DOUBLINGS = 10;
 
-    /** Intervals between two looks at the Safekeepers of a writer that nobody uses: there may be hundreds of such writers. */
+    /** The intervals between two polls for an idle writer. A node may have hundreds of such writers. */
     private static final int REST = 5;
 
-    /** They tell what changes by themselves, and are asked at each of so many of these looks: a word may be lost. */
+    /** Safekeepers report changes by themselves, but a report can be lost, so one poll in this many asks them. */
     private static final int ASKED = 6;
 
     private final TimelineBase base;
@@ -104,7 +104,7 @@ public final class QuorumProtocol {
     private final SafekeeperDirectory safekeepers;
     private final WalQuorumSettings settings;
 
-    /** Whom Safekeepers promise to. */
+    /** Identifies this owner in the Safekeepers' promises. */
     private final long ownerToken;
 
     /** Differ from those of every other owner. */
@@ -116,12 +116,12 @@ public final class QuorumProtocol {
 
     private Phase phase = Phase.IDLE;
 
-    /** Who waits for the request under way; null once it was answered. */
+    /** The sender of the request in progress; null once it was answered. */
     private @Nullable ActorRef<QuorumReply> asker;
 
     private Duration nextRetry;
 
-    /** How often another owner was in the way since a writer was followed to its end. */
+    /** The conflicts with another owner since a writer was last followed to its end. */
     private int contested;
 
     /** Generation that the last choice was made for; 0 before the first. */
@@ -130,10 +130,10 @@ public final class QuorumProtocol {
     /** Generation that was last prepared or is being prepared or followed; 0 before the first. */
     private int generation;
 
-    /** The store that has each seat, as far as any answer told; none for those of which nothing was heard. */
+    /** The data directory that holds each Safekeeper ID, as far as replies have reported it. */
     private final Map<SafekeeperId, SafekeeperId> stores = new TreeMap<>();
 
-    /** Stores that may have been told to follow the writer of {@link #generation} before they were replaced. */
+    /** Replaced Safekeepers that may still follow the writer of {@link #generation}. */
     private final Set<SafekeeperId> former = new TreeSet<>();
 
     /** No writer will have {@link #generation}: it is taken to bring the timeline to all three. */
@@ -157,13 +157,13 @@ public final class QuorumProtocol {
     /** Safekeepers that know nothing of the timeline although they should: their disk is lost. */
     private final Set<SafekeeperId> lost = new HashSet<>();
 
-    /** Safekeepers that have said, since another was found lost, that they still hold the promise and the WAL. */
+    /** The Safekeepers that have confirmed their promise and WAL since another one was found lost. */
     private final Set<SafekeeperId> confirmed = new HashSet<>();
 
-    /** Where the WAL of all Safekeepers heard of can be had. */
+    /** The WAL server of each Safekeeper that has replied. */
     private final Map<SafekeeperId, WalSource> sources = new TreeMap<>();
 
-    /** What went wrong last, by Safekeeper, for Unavailable's reason. */
+    /** The last error of each Safekeeper, for the reason in Unavailable. */
     private final Map<SafekeeperId, String> troubles = new TreeMap<>();
 
     /** Chosen end of the timeline for {@link #generation}; null before the choice. */
@@ -179,10 +179,10 @@ public final class QuorumProtocol {
 
     private Map<SafekeeperId, ActorRef<SafekeeperCommand>> askedThen = Map.of();
 
-    /** The next look comes later than usual, or when a Safekeeper has something new to say. */
+    /** True while the next poll is delayed, until a Safekeeper reports a change. */
     private boolean resting;
 
-    /** Looks in a row that found nothing new. */
+    /** The consecutive polls that found no change. */
     private int rests;
 
     /** Last position heard of each Safekeeper in any generation. */
@@ -190,13 +190,13 @@ public final class QuorumProtocol {
 
     private Lsn quorum = Lsn.ZERO;
 
-    /** WAL before it is archived and below a published snapshot, as somebody has said who knows. */
+    /** WAL before this position is reported to be archived and covered by a published snapshot. */
     private Lsn horizon;
 
     /** Safekeepers that the writer can give nothing any more, and where they stand. */
     private final Map<SafekeeperId, Lsn> stranded = new TreeMap<>();
 
-    /** Who is told of events; null before the first Prepare. */
+    /** Receives events; null before the first Prepare. */
     private @Nullable ActorRef<QuorumEvent> owner;
 
     /** The owner has heard that two are stranded. */
@@ -327,8 +327,8 @@ public final class QuorumProtocol {
         owner = follow.owner();
         toldStranded = false;
         stranded.clear();
-        // Two make the writer ready. The third comes with the next look: now it would only compete with them, and with
-        // the first client, for the machine.
+        // Two Safekeepers make the writer ready. The third attaches at the next poll, because now it would only compete
+        // with them and with the first client for the machine.
         safekeepers.reachable().entrySet().stream()
                 .filter(safekeeper -> established.contains(safekeeper.getKey()))
                 .sorted(Map.Entry.comparingByKey())
@@ -351,7 +351,7 @@ public final class QuorumProtocol {
 
     private void onHorizon(QuorumCommand.Horizon told) {
         horizon = Lsn.max(horizon, told.horizon().segmentStart(base.segmentSize()));
-        // Also when nobody writes: a database that sleeps keeps no WAL that its newest snapshot has.
+        // Also without a writer, so that a sleeping database keeps no WAL that its newest snapshot covers.
         if ((phase == Phase.FOLLOWING && asker == null) || phase == Phase.RELEASED || phase == Phase.PREPARED) {
             safekeepers.reachable().forEach(this::trim);
         }
@@ -435,7 +435,7 @@ public final class QuorumProtocol {
         }
     }
 
-    /** All three follow, are the same as when they were asked last, and have told nothing new since. */
+    /** Returns true if all three follow, are the same actors as at the last poll, and have reported no change. */
     private boolean isQuiet(Map<SafekeeperId, ActorRef<SafekeeperCommand>> reachable) {
         return phase == Phase.FOLLOWING
                 && asker == null
@@ -454,7 +454,7 @@ public final class QuorumProtocol {
         return a.compareTo(b) < 0 ? a : b;
     }
 
-    /** Says to one Safekeeper what it has to be told in this phase, if anything. Everything said may be repeated. */
+    /** Sends one Safekeeper the request of this phase, if there is one. Every request is idempotent. */
     private void ask(SafekeeperId id, ActorRef<SafekeeperCommand> safekeeper) {
         switch (phase) {
             case IDLE, RELEASED -> {}
@@ -511,9 +511,9 @@ public final class QuorumProtocol {
     }
 
     /**
-     * An empty log is begun again only when it can no longer make a difference: both others have said, after the loss was
-     * seen, that they are established and promised to nobody else. Otherwise a superseded quorum could win a vote back that
-     * the lost disk had given away.
+     * An empty log is recreated only when that cannot change a decision: after the loss was seen, both other
+     * Safekeepers have confirmed that they are established and promised to no other owner. Otherwise a superseded
+     * quorum could win back a vote that the lost disk had given to another.
      */
     private void restore(SafekeeperId id, ActorRef<SafekeeperCommand> safekeeper) {
         if (phase != Phase.PREPARED && phase != Phase.FOLLOWING) {
@@ -551,7 +551,7 @@ public final class QuorumProtocol {
         return donors;
     }
 
-    /** While following: attaches who is established, establishes who is not, asks where the others are. */
+    /** While following: attaches an established Safekeeper, establishes any other, or asks for its position. */
     private void look(SafekeeperId id, ActorRef<SafekeeperCommand> safekeeper) {
         SafekeeperReply.Position position = positions.get(id);
         if (!established.contains(id)) {
@@ -614,7 +614,7 @@ public final class QuorumProtocol {
         return true;
     }
 
-    /** What the former store of a seat has said is void. */
+    /** Discards all replies of the Safekeeper that was replaced. */
     private void replaced(SafekeeperId seat, SafekeeperId known) {
         log.get().info("timeline={} safekeeper={} was replaced by {}", timeline, known, stores.get(seat));
         if (phase == Phase.FOLLOWING) {
@@ -689,13 +689,13 @@ public final class QuorumProtocol {
                     timers.startSingleTimer(Tick.DECIDE, settings.thirdWait());
                 }
             }
-            // What the third has more than the two was not acknowledged: it is left out, for the choice is made.
+            // WAL that only the third has was never acknowledged. It is dropped, because the end is already chosen.
             case ESTABLISHING -> {
                 if (decision != null && !canWait(id, decision)) {
                     tell(id, safekeeper -> ask(id, safekeeper));
                 }
             }
-            // The next look sees to the third: what it may have to fetch now would compete with the start.
+            // The next poll handles the third, because a fetch now would compete with the start.
             case PREPARED, FOLLOWING, IDLE, CREATING, RELEASED, DELETING -> {}
         }
     }
@@ -779,7 +779,7 @@ public final class QuorumProtocol {
         timers.startSingleTimer(Tick.RETRY, nextRetry);
     }
 
-    /** Where two have everything, to establish it is only to write it down: a compute need not wait for that. */
+    /** If two Safekeepers have all WAL, establishing only records that, so a compute need not wait for it. */
     private void announce(QuorumDecision chosen) {
         ActorRef<QuorumEvent> told = owner;
         if (told != null && chosen.donors().size() >= SafekeeperId.QUORUM) {
@@ -787,7 +787,9 @@ public final class QuorumProtocol {
         }
     }
 
-    /** Two have everything: a third that has to fetch would only compete with the start. The next look sees to it. */
+    /**
+     * If two Safekeepers have all WAL, a fetch by the third would only compete with the start. The next poll does it.
+     */
     private static boolean canWait(SafekeeperId id, QuorumDecision chosen) {
         return chosen.donors().size() >= SafekeeperId.QUORUM
                 && chosen.donors().stream()
@@ -829,7 +831,7 @@ public final class QuorumProtocol {
         }
     }
 
-    /** Whoever waits for an answer hears it with that. */
+    /** A pending request learns of it from its reply instead. */
     private void tellSuperseded(SafekeeperReply.Refused refused) {
         ActorRef<QuorumEvent> told = owner;
         if ((phase == Phase.FOLLOWING || phase == Phase.PREPARED) && asker == null && told != null) {
@@ -1028,7 +1030,7 @@ public final class QuorumProtocol {
         }
     }
 
-    /** One alone fills up from a peer sooner or later. With two of them no commit could ever be acknowledged again. */
+    /** A single stranded Safekeeper catches up from a peer. With two, no commit could ever be acknowledged again. */
     private void onStranded(SafekeeperReply.Stranded at) {
         if (phase != Phase.FOLLOWING || at.generation() != generation) {
             return;
@@ -1091,7 +1093,7 @@ public final class QuorumProtocol {
 
     private void onDeadline() {
         if (phase == Phase.CREATING && asker == null) {
-            // The third is left to Prepare, which restores who does not know the timeline.
+            // The third is left to Prepare, which restores a Safekeeper that does not know the timeline.
             begin(Phase.IDLE, null);
             return;
         }

@@ -32,7 +32,7 @@ public final class IdentitySocketFactory extends WrappedFactory {
     /** A ticket stands for the client's certificate for this long. */
     private static final int SESSION_SECONDS = 3600;
 
-    /** For each answer. A server that has just been stopped, or a machine that has just vanished, gives none. */
+    /** The limit for each reply in the handshake. A stopped server or a vanished machine sends none. */
     private static final int HANDSHAKE_LIMIT_MILLIS = 3000;
 
     /** PostgreSQL's message SSLRequest. */
@@ -83,7 +83,7 @@ public final class IdentitySocketFactory extends WrappedFactory {
         }
     }
 
-    /** For other protocols between the platform's parts: both sides show a certificate of the platform's authority. */
+    /** For other protocols between nodes. Both sides present a certificate from the platform's CA. */
     public static SSLContext context(TlsIdentity identity) throws IOException {
         try {
             return context(identity.certificate(), identity.keyDer(), identity.ca());

@@ -48,7 +48,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
         PGProperty.USER.set(properties, target.user());
         PGProperty.APPLICATION_NAME.set(properties, target.applicationName());
         PGProperty.REPLICATION.set(properties, "true");
-        // Spares the queries with which PgJDBC would find out whom it talks to.
+        // Avoids the queries with which PgJDBC would detect the server version.
         PGProperty.ASSUME_MIN_SERVER_VERSION.set(properties, "17");
         PGProperty.PREFER_QUERY_MODE.set(properties, "simple");
         PGProperty.GSS_ENC_MODE.set(properties, "disable");
@@ -96,7 +96,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
         }
     }
 
-    /** With a temporary slot: there is one of a name, it lives as long as its connection, and keeps no WAL. */
+    /** Uses a temporary slot, which has a unique name, lasts as long as its connection, and retains no WAL. */
     @Override
     public void claim(String name) throws ReplicationException {
         try (Statement statement = connection.createStatement()) {
@@ -107,8 +107,8 @@ public final class PgReplicationConnection implements ReplicationConnection {
     }
 
     /**
-     * With a permanent slot of that name, which keeps no WAL. That it is one, and not the temporary one of a connection, is told by a
-     * second slot, made after it; one without the other is what an attempt has left, and made anew.
+     * Uses a permanent slot of that name, which retains no WAL. A second slot, created after it, distinguishes it from
+     * the temporary slot of a connection. One without the other is left from a failed attempt, and is created again.
      */
     @Override
     public void shutOut(String name) throws ReplicationException {

@@ -4,14 +4,14 @@ import io.spg99.storage.StorageMessage;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /**
- * How a Safekeeper's store is, told every few seconds to whoever listens under {@link #LISTENERS}.
+ * The status of a Safekeeper's data directory, sent every few seconds to the {@link #LISTENERS}.
  *
- * @param store   its own name, eight hexadecimal digits
- * @param name    under which it answers, or its seat's while it has none
- * @param waits   why it does not do its work; empty if it does
- * @param known   timelines that both others have
- * @param lacking how many of them it has no vote in yet; -1 while that is not known
- * @param whole   it had everything at one time
+ * @param store the directory's own name, eight hexadecimal digits
+ * @param name the name in its replies, or the plain Safekeeper ID while it does not hold that ID
+ * @param waits why it is not serving; empty if it is
+ * @param known the number of timelines that both others have
+ * @param lacking in how many of them it has no vote yet; -1 while that is unknown
+ * @param whole true if it has had all timelines at some time
  */
 public record StoreReport(String store, SafekeeperId name, String waits, int known, int lacking, boolean whole)
         implements StorageMessage {
@@ -19,7 +19,7 @@ public record StoreReport(String store, SafekeeperId name, String waits, int kno
     public static final ServiceKey<StoreReport> LISTENERS =
             ServiceKey.create(StoreReport.class, "spg99-safekeeper-reports");
 
-    /** For operators; empty if there is nothing to be said. */
+    /** Returns a line for operators; empty if there is nothing to report. */
     public String news() {
         if (!waits.isEmpty()) {
             return name.seat() + " waits: " + waits;

@@ -123,7 +123,7 @@ public final class WalFetch {
         return connection;
     }
 
-    /** What the connector is asked for: for whoever connects ahead. */
+    /** Returns the connection target, for callers that connect in advance. */
     public static ReplicationTarget target(
             WalSource source, TimelineId timeline, TlsIdentity identity, String applicationName) {
         return new ReplicationTarget(
@@ -189,7 +189,7 @@ public final class WalFetch {
         }
     }
 
-    /** A source that is alive but has no more than this: keepalives must not make the fetch wait for ever. */
+    /** Detects a source that is alive but has no more WAL. Its keepalives must not make the fetch wait forever. */
     private static final class Stall {
         private final Threads threads;
         private long since;

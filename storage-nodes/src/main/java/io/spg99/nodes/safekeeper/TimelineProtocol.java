@@ -60,7 +60,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         REOPEN,
         /** Generations have ended, which leave room to be given back. */
         TIDY,
-        /** Nobody has asked for the deleted timeline for a while. */
+        /** No request for the deleted timeline has arrived for a while. */
         FORGET
     }
 
@@ -72,7 +72,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
 
     private record ReceiverFailed(WalReceiver receiver, LogFailedException reason) implements Message {}
 
-    /** A fetch under way, and who waits for its end. */
+    /** A fetch in progress, and the senders that wait for it. */
     private record Establishing(int generation, Lsn end, WalFetch fetch, List<ActorRef<SafekeeperReply>> askers) {}
 
     /** The timeline's disk. */
@@ -112,13 +112,13 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             TimerScheduler<Message> timers,
             Supplier<Logger> log) {}
 
-    /** Time between two reports of positions; the writer itself is told at once, on its own connection. */
+    /** The time between two position reports. The writer gets positions at once, on its own connection. */
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
 
     /** A disk that failed is not tried again at once. */
     private static final Duration REOPEN_AFTER = Duration.ofSeconds(2);
 
-    /** From a start or an end to when room is given back: neither is to share the disk with that. */
+    /** The delay from a start or a stop until space is freed, so that neither competes with that for the disk. */
     private static final Duration TIDY_AFTER = Duration.ofSeconds(5);
 
     private static final Duration FORGET_AFTER = Duration.ofMinutes(1);
@@ -145,10 +145,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private @Nullable WalReceiver receiver;
     private boolean following;
 
-    /** Who is told positions while attached. */
+    /** Receives positions while attached. */
     private @Nullable ActorRef<SafekeeperReply> follower;
 
-    /** Who was promised a generation last, in this run; null before. */
+    /** The last owner that was promised a generation in this run; null before. */
     private @Nullable ActorRef<SafekeeperReply> promisee;
 
     /** A PROGRESS was sent, and the REPORT after it did not come yet. */
@@ -164,7 +164,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         open();
     }
 
-    /** @return false once nobody needs it any more */
+    /** @return false once the timeline is no longer needed */
     public boolean onMessage(Message message) {
         switch (message) {
             case Told told -> onCommand(told.command());
@@ -307,7 +307,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    /** The log; if there is none the asker is told why. */
+    /** Returns the log, or replies to the sender why there is none. */
     private @Nullable TimelineLog logOrAnswer(ActorRef<SafekeeperReply> asker) {
         String reason = failure;
         if (reason != null) {
@@ -390,7 +390,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             world.log().get().info("timeline={} safekeeper={} deleted", timeline, id);
             failure = null;
             timers.cancel(Tick.REOPEN);
-            // Not stopped at once: what is on its way here must find somebody who answers.
+            // The actor stays for a while, so that messages in flight still get a reply.
             timers.startSingleTimer(Tick.FORGET, FORGET_AFTER);
             delete.replyTo().tell(new SafekeeperReply.Deleted(id, timeline));
         } catch (IOException e) {
@@ -407,7 +407,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             return;
         }
         if (open.isRestored()) {
-            // What it had promised and held is lost: it has no say before that is there again.
+            // Its promise and WAL were lost, so it has no vote until they are restored.
             asker.tell(new SafekeeperReply.UnknownTimeline(id, timeline));
             return;
         }
@@ -443,7 +443,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    /** Who has prepared a generation ahead of time would let clients in before it hears that it is none any more. */
+    /**
+     * An owner that prepared a generation in advance would otherwise admit clients before it learns that it is
+     * superseded.
+     */
     private void tellSuperseded(ActorRef<SafekeeperReply> next, int before, int promised) {
         ActorRef<SafekeeperReply> last = promisee;
         promisee = next;
@@ -572,7 +575,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             return;
         }
         if (!attach.isFor(id)) {
-            // The asker does not know yet who has the seat: the answer's name tells it.
+            // The sender does not know yet which directory holds the ID. The name in the reply tells it.
             asker.tell(position(open));
             return;
         }
@@ -690,7 +693,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
     }
 
-    /** What comes until the next report is not told: that would be a message for every commit. */
+    /** Progress before the next report is not sent, because that would be one message per commit. */
     private void onProgress() {
         changed();
         report();

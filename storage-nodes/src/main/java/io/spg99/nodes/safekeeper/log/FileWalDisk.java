@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A timeline's directory: {@code control} and segment files under PostgreSQL's names. A new segment is a spare one, whose
- * blocks are on the disk already, or a sparse file if there is no spare. Once its generation is over it takes no more than that has
- * written: each start begins a segment's file, and must not cost a segment for ever.
+ * A timeline's directory: the file {@code control}, and segment files with PostgreSQL's names. A new segment is a
+ * preallocated spare, or a sparse file if there is no spare. When its generation has ended, it shrinks to the bytes
+ * written, because each start begins a segment file and must not cost a whole segment permanently.
  */
 public final class FileWalDisk implements WalDisk {
 
@@ -48,7 +48,7 @@ public final class FileWalDisk implements WalDisk {
     /** Files written to, in the order of use. */
     private final Map<Segment, FileChannel> channels = new LinkedHashMap<>(4, 0.75f, true);
 
-    /** Those of them that were written to since the last sync: to sync an unchanged file costs a flush of the disk, too. */
+    /** The files written since the last sync. Syncing an unchanged file would also flush the disk. */
     private final Set<FileChannel> changed = new LinkedHashSet<>();
 
     /** A file's name is not durable yet. */
@@ -118,7 +118,7 @@ public final class FileWalDisk implements WalDisk {
 
     @Override
     public int read(Segment segment, int offset, ByteBuffer into) throws IOException {
-        // Opened each time: readers come and go, and an open costs little beside what is then sent.
+        // Opened for each read, which costs little compared with sending the data.
         try (FileChannel channel = FileChannel.open(path(segment), StandardOpenOption.READ)) {
             int total = 0;
             while (into.hasRemaining()) {
@@ -195,7 +195,7 @@ public final class FileWalDisk implements WalDisk {
         DurableFiles.syncDirectory(directory);
     }
 
-    /** Around what is copied there is a hole. */
+    /** The rest of the new file is a hole. */
     private static void copy(Path from, Path to, long position, long end) throws IOException {
         try (FileChannel source = FileChannel.open(from, StandardOpenOption.READ);
                 FileChannel target = FileChannel.open(

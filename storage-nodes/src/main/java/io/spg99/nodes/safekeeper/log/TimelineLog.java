@@ -41,7 +41,7 @@ public final class TimelineLog implements Closeable {
         }
     }
 
-    /** A timeline that nobody writes to; see {@link View}. */
+    /** The state of a timeline without a writer; see {@link View}. */
     public record AtRest(TimelineBase base, int promised, boolean votes) {}
 
     /**
@@ -202,7 +202,10 @@ public final class TimelineLog implements Closeable {
         return control.limit().equals(control.checkpoint()) || control.isAtHorizon();
     }
 
-    /** Whether the end of its WAL had to be found when it was opened: somebody may have written to it until the Safekeeper ended. */
+    /**
+     * Returns true if opening had to scan for the end of the WAL, because it may have been written to until the
+     * Safekeeper stopped.
+     */
     public boolean wasSearched() {
         return searched;
     }
@@ -268,10 +271,10 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * As much WAL is here as may be: no more should be taken from a writer before a snapshot has moved the horizon. Never true
-     * before there is what such a snapshot can be made of: it would have to be waited for for ever. Takes no lock.
+     * Returns true if the log must take no more WAL until a snapshot has moved the horizon. It is never true before the
+     * log has enough WAL for such a snapshot, because the wait would never end. Takes no lock.
      *
-     * @param most bytes from the horizon on
+     * @param most the limit in bytes, counted from the horizon
      */
     public boolean isFull(long most) {
         return room.isFull(most);
@@ -317,7 +320,7 @@ public final class TimelineLog implements Closeable {
         }
     }
 
-    /** What was known of checkpoints may have been cut off. */
+    /** The known checkpoints may have been truncated. */
     private void forgetCheckpoints() {
         checkpoint = Lsn.ZERO;
         checkpointBefore = Lsn.ZERO;
@@ -388,7 +391,7 @@ public final class TimelineLog implements Closeable {
         if (common.isBefore(control.horizon())) {
             throw new LogFailedException("nothing in common with the history: " + history, null);
         }
-        // The limit is durable before any other byte is taken: a later scan cannot find again what is cut off now.
+        // The limit is made durable before any new byte is taken, so that a later scan cannot find the truncated WAL.
         Lsn record = common.isBefore(flushed) ? Lsn.ZERO : flushedRecord;
         ControlState cut = control.withHistory(history.upTo(end))
                 .withCheckpoint(common, record)
@@ -447,7 +450,7 @@ public final class TimelineLog implements Closeable {
         Lsn next = Lsn.min(horizon, flushed).segmentStart(segmentSize);
         if (next.isAfter(control.horizon())) {
             flush();
-            // What is durable is recorded: a scan after a crash must not begin before the horizon.
+            // The durable position is saved, because a scan after a crash must not start before the horizon.
             save(control.withHorizon(next).withCheckpoint(flushed, flushedRecord));
             removeBeforeHorizon();
         }
@@ -477,8 +480,8 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Nobody has followed a writer of {@code generation}, which this log is established for: nothing was acknowledged after that
-     * one's beginning, so a log begun again after a loss has all there is.
+     * Gives a restored log its vote if no Safekeeper has followed a writer of {@code generation}, for which this log is
+     * established. Nothing was acknowledged after that generation's start, so the log is complete.
      */
     public synchronized void voteAsEstablished(int generation) throws IOException {
         checkUsable();
@@ -497,7 +500,7 @@ public final class TimelineLog implements Closeable {
         }
     }
 
-    /** True after {@link #restore} until everything that could be missing is there: nothing said about it counts. */
+    /** True after {@link #restore} until the log has all WAL that it may have lost. Until then it has no vote. */
     public synchronized boolean isRestored() {
         return control.restored();
     }
@@ -528,7 +531,7 @@ public final class TimelineLog implements Closeable {
         return flushed;
     }
 
-    /** Ends a stream in order: what is durable is recorded, so that the next start has nothing to scan. */
+    /** Ends a stream cleanly. It saves the durable position, so that the next start need not scan. */
     public synchronized void rest() throws IOException {
         checkUsable();
         flush();
@@ -596,11 +599,11 @@ public final class TimelineLog implements Closeable {
     }
 
     /**
-     * Gives back the room that generations which are over have left in the segments' files that were theirs. A segment in which a
-     * thousand of them begin then takes what their WAL does, in whole blocks of the file system. Reading takes each byte from the file
-     * of the generation that wrote it, so nobody needs the others.
+     * Frees the unused space in the segment files of ended generations. A segment in which a thousand generations begin
+     * then takes only the file system blocks of their WAL. Each byte is read from the file of the generation that wrote
+     * it, so the other copies are not needed.
      *
-     * @param over whether the last generation is over, too: nobody appends to its WAL
+     * @param over whether the last generation has also ended
      */
     public synchronized void tidy(boolean over) throws IOException {
         checkUsable();

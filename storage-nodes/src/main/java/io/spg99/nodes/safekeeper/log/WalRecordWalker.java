@@ -76,10 +76,10 @@ public final class WalRecordWalker {
     /** Bytes of the record being read that have been seen, header included. */
     private long recordSeen;
 
-    /** Nothing was seen yet, and a record that begins earlier may go on where this one begins. */
+    /** True before the first record, when the stream may start inside a record. */
     private boolean mayContinue;
 
-    /** What is being read is the rest of a record whose begin was never seen: it cannot be checked. */
+    /** True inside a record whose start was not seen, and which therefore cannot be checked. */
     private boolean headless;
 
     /** Padding still to be skipped after the record, up to a multiple of 8 or, after a switch, to the segment's end. */

@@ -83,7 +83,7 @@ final class QuorumSlot {
         this.stopped = stopped;
     }
 
-    /** Makes the slot if there is none: the base image has it, but somebody may have dropped it. */
+    /** Creates the slot if it is missing. The base image has it, but it may have been dropped. */
     static void ensure(ReplicationConnection connection) throws ReplicationException {
         if (connection.slotPosition(WriterNames.QUORUM_SLOT) == null) {
             connection.ensureSlot(WriterNames.QUORUM_SLOT);

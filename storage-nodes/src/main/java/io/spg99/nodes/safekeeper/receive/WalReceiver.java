@@ -25,14 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the writer of one generation on a thread of its own, until stopped or promised away: takes what has arrived,
- * makes it durable with one sync, and tells the writer at once. Reconnects by itself.
+ * Follows the writer of one generation on its own thread, until it is stopped or a higher generation is promised. It
+ * takes the WAL that has arrived, makes it durable with one sync, and acknowledges it at once. It reconnects by itself.
  *
- * <p>Stopping only cuts the connection; that no byte is taken afterwards is the log's care (W2), not this thread's.
+ * <p>Stopping only closes the connection. The log, not this thread, ensures that no byte is taken afterwards (W2).
  */
 public final class WalReceiver {
 
-    /** What the owner wants to know. Called on the receiver's thread; must not block. */
+    /** Receives the receiver's events on its thread, and must not block. */
     public interface Listener {
 
         /** A stream is up, or no longer. */
@@ -41,7 +41,7 @@ public final class WalReceiver {
         /** The durable position has moved, or no more is taken, or is taken again. */
         void progress(WalReceiver receiver);
 
-        /** The writer has removed what is to come next here, and no donor has it. It is tried again. */
+        /** The writer has removed the next WAL that is needed, and no peer has it. The receiver retries. */
         void stranded(WalReceiver receiver, Lsn at);
 
         /** The log can take no more; the receiver has ended. */
@@ -60,13 +60,13 @@ public final class WalReceiver {
     /** PostgreSQL sends a keepalive at half of wal_sender_timeout (60 s). */
     private static final Duration SILENCE = Duration.ofSeconds(60);
 
-    /** A stream that lasts this long is in order even if its writer writes nothing. */
+    /** A stream that lasts this long is healthy, even if its writer writes nothing. */
     private static final Duration HEALTHY = Duration.ofSeconds(5);
 
-    /** Bytes taken before a sync at the latest: a writer in full flow must not wait for a report for ever. */
+    /** The most bytes between two syncs, so that a busy writer does not wait forever for an acknowledgement. */
     private static final int MOST_PER_SYNC = 4 << 20;
 
-    /** While the log is full: how often the writer hears that somebody is there, and whether there is room is looked at. */
+    /** While the log is full, the interval of keepalives to the writer and of checks for free space. */
     private static final Duration ROOM_INTERVAL = Duration.ofMillis(500);
 
     private static final Logger LOG = LoggerFactory.getLogger(WalReceiver.class);
@@ -138,7 +138,7 @@ public final class WalReceiver {
         threads.start("spg99-" + self.id() + "-" + timeline, this::run);
     }
 
-    /** From now on these are asked for what the writer no longer has. */
+    /** Sets the peers to ask for WAL that the writer no longer has. */
     public void donors(List<WalSource> now) {
         donors = List.copyOf(now);
     }
@@ -181,7 +181,7 @@ public final class WalReceiver {
         }
     }
 
-    /** One connection from its begin to its end; returns if it is worth trying again. */
+    /** Runs one connection from start to end. It returns normally if a retry makes sense. */
     private void attempt() throws SupersededException, LogFailedException, InterruptedException {
         try {
             follow();
@@ -205,7 +205,7 @@ public final class WalReceiver {
         }
     }
 
-    /** Said once, not on every attempt. */
+    /** Logs a problem once, not at every attempt. */
     private void trouble(String what) {
         if (!isStopped() && !what.equals(lastTrouble)) {
             LOG.info(
@@ -231,7 +231,7 @@ public final class WalReceiver {
             ReplicationConnection.Identity identity = connection.identify();
             check(identity);
             log.voteFrom(generation, identity.position());
-            // Before this Safekeeper can count as a follower: so a writer that is ready has the slot.
+            // This precedes streaming, so that a ready writer always has the slot.
             QuorumSlot.ensure(connection);
             Lsn from = log.follow(generation);
             connection.start(from, generation);
@@ -283,7 +283,7 @@ public final class WalReceiver {
                 }
                 message = taken < MOST_PER_SYNC ? connection.poll() : null;
                 if (message == null && taken > 0 && taken < MOST_PER_SYNC && !yielded) {
-                    // Where processors are short, backends that are about to commit run first: one sync for theirs too.
+                    // When CPUs are scarce, backends that are about to commit run first, and one sync covers them too.
                     yielded = true;
                     Thread.yield();
                     message = connection.poll();
@@ -295,7 +295,7 @@ public final class WalReceiver {
             if (taken > 0) {
                 listener.progress(this);
             }
-            // Not on the writer's word that the stream begins: it looks for the WAL only then.
+            // The start of the stream proves nothing, because the writer looks for the WAL only afterwards.
             if (taken > 0 || threads.nanoTime() - began > HEALTHY.toNanos()) {
                 healthy();
             }
@@ -305,8 +305,8 @@ public final class WalReceiver {
     }
 
     /**
-     * While the log is full nothing is read, so that the writer's walsender waits, and with it all commits if another
-     * Safekeeper does the same. It is told positions meanwhile, or it would take the silence for the end of this connection.
+     * Reads nothing while the log is full. The writer's walsender then waits, and so do all commits if another
+     * Safekeeper is also full. Positions are still sent, or the writer would take the silence for a lost connection.
      */
     private void awaitRoom(ReplicationConnection connection) throws IOException, InterruptedException {
         if (isStopped() || !log.isFull(maxWal)) {

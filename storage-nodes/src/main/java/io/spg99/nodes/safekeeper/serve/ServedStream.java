@@ -55,7 +55,7 @@ public final class ServedStream {
         return new ServedStream(served, peer, lineage.get(), from);
     }
 
-    /** The lineage here up to a generation; none if that is no part of it. */
+    /** Returns the lineage up to a generation; empty if the generation is not part of it. */
     static Optional<WalHistory> lineage(TimelineLog.View view, int generation) {
         List<WalHistory.Term> terms = view.history().terms().stream()
                 .filter(term -> term.generation() <= generation)
@@ -91,13 +91,13 @@ public final class ServedStream {
         return Lsn.min(served.limit(peer), common);
     }
 
-    /** True if a later generation goes on where this one has been sent to its end. */
+    /** Returns true if this generation was sent to its end and a later one continues from there. */
     public boolean isOver() {
         TimelineLog.View view = served.view();
         return view.generation() > generation() && position.equals(common(view));
     }
 
-    /** What is read must be of the lineage that was asked for, even if the log was cut meanwhile. */
+    /** The data must belong to the requested lineage, even if the log was truncated meanwhile. */
     private Lsn common(TimelineLog.View view) {
         return lineage.commonEnd(view.flushed(), view.history(), view.flushed());
     }

@@ -78,7 +78,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             "integer_datetimes", "on",
             "standard_conforming_strings", "on");
 
-    /** For a timeline that nobody has used since the Safekeeper started. */
+    /** The time limit for opening a timeline that was not used since the Safekeeper started. */
     private static final Duration OPEN_LIMIT = Duration.ofSeconds(5);
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(5);
@@ -165,7 +165,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         reply(context, out);
     }
 
-    /** Only processes of our own user reach the Unix socket. They have all our keys, too: they are who they say. */
+    /** Only processes of our own user reach the Unix socket. They also have all our keys, so their name is trusted. */
     private static boolean isSafekeeper(String applicationName) {
         return SafekeeperId.ALL.stream().anyMatch(id -> id.value().equals(applicationName));
     }

@@ -80,12 +80,15 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
 
-    /** As long as WAL that no snapshot has may take. */
+    /** The time limit for copying all WAL that is in no snapshot. */
     static final Duration FILL_LIMIT = Duration.ofMinutes(10);
 
     private static final Duration SCAN_SOON = Duration.ofSeconds(3);
 
-    /** For each thousand timelines, as the stores tell each other all their names. Something may have been made while this one was away. */
+    /**
+     * The interval per thousand timelines, because a scan transfers all their names. A timeline may have been created
+     * while this Safekeeper was unavailable.
+     */
     private static final Duration SCAN_AGAIN = Duration.ofMinutes(1);
 
     private static final int LONGEST_SCAN_AGAIN = 10;
@@ -93,7 +96,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     private static final Duration SHORTEST_REST = Duration.ofMillis(5);
     private static final Duration LONGEST_REST = Duration.ofSeconds(5);
 
-    /** What could not be filled is tried again after so many scans, then twice as many: each attempt takes a number. */
+    /** The limit of the back-off, in scans, for a timeline that could not be copied. Each attempt uses a generation. */
     private static final int MOST_SCANS_LEFT_OUT = 256;
 
     private final World world;
@@ -239,7 +242,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 && by.stream().allMatch(each -> each.quiet() && each.base().isPresent())
                 && !world.votes().test(timeline);
         if (!ready) {
-            // Its quorum brings it here, or the next look does.
+            // The timeline's own quorum copies it here, or else the next scan does.
             timers.startSingleTimer(Tick.NEXT, SHORTEST_REST);
             return;
         }

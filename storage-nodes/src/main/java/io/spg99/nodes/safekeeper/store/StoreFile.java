@@ -26,8 +26,8 @@ final class StoreFile {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * @param store  this store's own name, eight hexadecimal digits
-     * @param seated turn in which it has had its seat; 0 if it never had it
+     * @param store this directory's own name, eight hexadecimal digits
+     * @param seated the turn in which it held its Safekeeper ID; 0 if it never did
      */
     record Content(int format, String store, int seated, Seats seats) {
 

@@ -53,7 +53,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         ALL
     }
 
-    /** From the Safekeeper: all timelines are open that it had before its start. What this store has is not known before. */
+    /** Sent by the Safekeeper when all its stored timelines are open. Only then is it known which ones it has. */
     public static final StoreMessage OPEN = Opened.ALL;
 
     private record StoresListed(Receptionist.Listing listing) implements StoreMessage.Private {}
@@ -65,7 +65,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
 
-    /** Longer than it takes from the promises for a writer to when it is followed: who wakes is not to be disturbed. */
+    /** Longer than the time from a writer's promises until it is followed, so that a wake is not disturbed. */
     private static final Duration QUIET = Duration.ofSeconds(3);
 
     /** Names take some 35 bytes each, a message at most 256 KiB. */
@@ -86,7 +86,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             ActorRef<SafekeeperCommand> safekeeper,
             Runnable caughtUp) {}
 
-    /** Who this store is, for any thread. */
+    /** The identity of this data directory. Thread-safe. */
     public static final class SeatOf {
         private final MemberIdClaim claim;
 
@@ -99,7 +99,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             return claim.name();
         }
 
-        /** The stores that have the seats. */
+        /** Returns the data directories that hold the Safekeeper IDs. */
         public List<SafekeeperId> stores() {
             return claim.seats().names();
         }
@@ -123,7 +123,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     private boolean listed;
     private boolean open;
 
-    /** From when it has its seat until it follows the writers that the others do. */
+    /** Present from the time it holds its ID until it follows the same writers as the others. */
     private Optional<CatchingUp> catchingUp = Optional.empty();
 
     /** To be answered once all timelines are open. */
@@ -132,10 +132,10 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     private Optional<Refill.Progress> progress = Optional.empty();
 
     /**
-     * Reads, or makes, what says who this store is. Blocks.
+     * Reads or creates the identity of this data directory. Blocks.
      *
-     * @param used   it has timelines
-     * @param atOnce takes the seat of a store that is gone even while another one is being filled
+     * @param used true if it has timelines
+     * @param atOnce replace a lost Safekeeper even while another one is still copying timelines
      */
     public static SeatOf open(Path directory, SafekeeperId seat, boolean used, boolean atOnce) throws IOException {
         return new SeatOf(MemberIdClaim.open(directory, seat, used, atOnce, System.nanoTime()));
@@ -213,13 +213,13 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         }
     }
 
-    /** Only a tick asks for the next: if greetings did, frequent ones would put it off for ever. */
+    /** Only a tick schedules the next one. If greetings did, frequent ones would postpone it forever. */
     private void lookLater() {
         boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
         timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
     }
 
-    // Who has the seat
+    // Membership
 
     private void greet() {
         stores.stream()
@@ -362,7 +362,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         return (int) home.served().values().stream().filter(which).count();
     }
 
-    // What it has
+    // Timelines
 
     /** For any thread. */
     private boolean votes(TimelineId timeline) {
@@ -374,7 +374,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private void onAsk(StoreMessage.Ask ask) {
         if (!open) {
-            // Who asks would take a part for the whole.
+            // The sender would take an incomplete list for the whole.
             if (early.size() < MOST_EARLY) {
                 early.add(ask);
             }

@@ -58,7 +58,7 @@ final class ApplyCommand {
             call.confirm("Delete %s on %s and all their data?".formatted(String.join(", ", doomed), server));
         }
         make(call, changes);
-        call.caller().say("Changes made on %2$s: %1$d.".formatted(changes.size(), server));
+        call.caller().say("Changes made on %s: %d.".formatted(server, changes.size()));
     }
 
     private static void make(Call call, List<Change> changes) {

@@ -20,6 +20,9 @@ final class DatabaseCommands {
         "LAST USED=last_used_at"
     };
 
+    private static final List<String> STATES =
+            List.of("creating", "stopped", "booting", "ready", "stopping", "error", "deleting");
+
     private static final String WATCH = "Refresh the output after each change, until Ctrl-C.";
 
     private DatabaseCommands() {}
@@ -96,10 +99,12 @@ final class DatabaseCommands {
         List<Json> found = databases(call, state);
         call.output().list(found, COLUMNS);
         if (found.isEmpty()) {
+            String advice = state.isEmpty() || STATES.contains(state.get())
+                    ? "'spg99 db create TENANT/DB' creates one."
+                    : "The states are " + String.join(", ", STATES) + ".";
+            String filter = state.map(word -> " has the state " + word).orElse("");
             call.caller()
-                    .say("No database on " + call.api().server().url()
-                            + state.map(word -> " is " + word).orElse("")
-                            + ". 'spg99 db create TENANT/DB' creates one.");
+                    .say("No database on %s%s. %s".formatted(call.api().server().url(), filter, advice));
         }
     }
 

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The commands for the server as a whole: {@code status}, {@code nodes}, {@code console}, {@code usage}, {@code api}. */
+/** The commands that concern the whole server, such as {@code status} and {@code usage}. */
 final class ServerCommands {
 
     private ServerCommands() {}

@@ -2,7 +2,7 @@ package io.spg99.client;
 
 import java.util.List;
 
-/** {@code spg99 tenant …}. Only {@code credentials} prints passwords, so that they do not end up in logs by accident. */
+/** {@code spg99 tenant …}. Only {@code credentials} prints passwords, so that they stay out of logs. */
 final class TenantCommands {
 
     /** The fields that are known to hold no password. A newer server may send it in further ones. */

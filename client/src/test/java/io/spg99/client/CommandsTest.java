@@ -76,6 +76,7 @@ class CommandsTest {
         Outcome none = platform.run("db", "list", "--state", "ready");
         assertEquals("", none.out());
         assertTrue(none.err().contains("No database"), none.toString());
+        assertTrue(platform.run("db", "list", "--state", "up").err().contains("The states are creating, stopped"));
         assertEquals(
                 "[]",
                 platform.run("db", "list", "--state", "ready", "-o", "json")

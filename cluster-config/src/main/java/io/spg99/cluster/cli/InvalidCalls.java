@@ -3,6 +3,7 @@ package io.spg99.cluster.cli;
 import io.spg99.cluster.input.Spelling;
 import io.spg99.compute.log.ShownText;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -26,9 +27,15 @@ final class InvalidCalls implements IParameterExceptionHandler {
         String message = command.getUnmatchedArguments().stream()
                 .findFirst()
                 .map(word -> unknown(spec, word, help))
-                .orElse(invalid.getMessage() + "; " + help);
+                .orElseGet(() -> incomplete(spec, invalid, help));
         command.getErr().println("spg99: " + ShownText.harmless(message));
         return spec.exitCodeOnInvalidInput();
+    }
+
+    private static String incomplete(CommandSpec spec, ParameterException invalid, String help) {
+        return spec.subcommands().isEmpty()
+                ? invalid.getMessage() + "; " + help
+                : "'%s' needs a command: %s".formatted(spec.qualifiedName(), String.join(", ", subcommands(spec)));
     }
 
     private static String unknown(CommandSpec spec, String word, String help) {
@@ -43,14 +50,18 @@ final class InvalidCalls implements IParameterExceptionHandler {
         if (spec.subcommands().isEmpty()) {
             return "unexpected argument '%s'; %s".formatted(word, help);
         }
-        Stream<String> known = spec.subcommands().values().stream()
-                .map(CommandLine::getCommandSpec)
-                .filter(subcommand -> !subcommand.usageMessage().hidden())
-                .map(CommandSpec::name);
-        String advice = nearest(word, known)
+        String advice = nearest(word, subcommands(spec).stream())
                 .map(meant -> "did you mean '%s %s'?".formatted(spec.qualifiedName(), meant))
                 .orElse(help);
         return "unknown command '%s'; %s".formatted(word, advice);
+    }
+
+    private static List<String> subcommands(CommandSpec spec) {
+        return spec.subcommands().values().stream()
+                .map(CommandLine::getCommandSpec)
+                .filter(subcommand -> !subcommand.usageMessage().hidden())
+                .map(CommandSpec::name)
+                .toList();
     }
 
     private static Optional<String> nearest(String typed, Stream<String> known) {

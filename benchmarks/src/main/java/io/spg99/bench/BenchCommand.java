@@ -22,6 +22,7 @@ import picocli.CommandLine.Spec;
             CrashBench.class,
             FailoverBench.class,
             IdleBench.class,
+            LargeBench.class,
             ReadBench.class,
             RedoBench.class,
             RemoteBench.class,

@@ -109,7 +109,7 @@ final class StorageBench extends Benchmark {
         dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
     }
 
-    private static TimelineId timeline(DevProcess dev) {
+    static TimelineId timeline(DevProcess dev) {
         JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
         return new TimelineId(database.path("timeline_id").asText());
     }
@@ -158,7 +158,7 @@ final class StorageBench extends Benchmark {
         SnapshotReader reader = new SnapshotReader(store, manifest, noImage);
         Groups groups = new Groups();
         for (SnapshotFile file : manifest.files()) {
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : reader.runs(file)) {
                 if (run.layer() >= 0) {
                     reader.read(file, run.first(), run.count(), (first, count, bytes, offset) -> {
                         for (int i = 0; i < count; i++) {

@@ -42,6 +42,7 @@ public final class PageCache extends ForwardingObjectStore {
     private static final Duration LOAD_LIMIT = Duration.ofMillis(400);
 
     /** The bytes of one chunk that one range asks for, and the array that they belong in. */
+    @SuppressWarnings("ArrayRecordComponent") // a destination, never compared
     private record Piece(Chunk chunk, ObjectRange range, byte[] result) {
 
         long start() {

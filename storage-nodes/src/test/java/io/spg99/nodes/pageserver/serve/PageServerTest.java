@@ -152,7 +152,7 @@ class PageServerTest {
                 new TlsIdentity(foreign.certificate(), foreign.key(), foreign.keyDer(), member.ca()))) {
             assertThrows(IOException.class, () -> patientClient(identity).blocks(ONE, List.of(range)));
         }
-        try (Socket plain = new Socket(HOST, server.port())) {
+        try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             ByteArrayOutputStream request = new ByteArrayOutputStream();
             PageProtocol.write(new DataOutputStream(request), new PageRequest.Blocks(ONE, List.of(range)));
             request.writeTo(plain.getOutputStream());
@@ -240,7 +240,7 @@ class PageServerTest {
         int port;
         ObjectStore objects;
         // The kernel accepts connections for a frozen process, which then never answers.
-        try (ServerSocket frozen = new ServerSocket(0, 50, InetAddress.getByName(HOST))) {
+        try (ServerSocket frozen = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             port = frozen.getLocalPort();
             objects = compute(
                     client(port, member, new PageClient.Limits(Duration.ofMillis(200), LONG, LONG, BRIEF)), ONE);

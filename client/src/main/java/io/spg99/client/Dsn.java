@@ -16,8 +16,10 @@ import java.util.stream.Stream;
 record Dsn(String uri, String host, int port, String user, String password, String database, Optional<Path> ca) {
 
     static Command command() {
-        return Command.of("dsn", "TENANT/DB", "Prints how to connect, password included.", Dsn::print)
-                .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "For whom (default: uri).");
+        return Command.of(
+                        "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
+                .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
+                .examples("acme/shop", "acme/shop --as jdbc");
     }
 
     /** @throws Failure if there is no such database */
@@ -103,7 +105,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
         };
     }
 
-    /** Its sslmode=require checks certificates, other than that of every other program, unless it is told to do as they do. */
+    /** Unlike libpq, node-postgres verifies the certificate with sslmode=require, unless uselibpqcompat is set. */
     private String node() {
         return """
                 import pg from "pg";
@@ -134,7 +136,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 + values;
     }
 
-    /** What libpq, and with it every program of PostgreSQL, reads. */
+    /** The environment variables that libpq, and so every PostgreSQL client program, reads. */
     private Stream<String> variables() {
         return Stream.of(
                 "PGHOST=" + host,
@@ -150,8 +152,9 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
     }
 
     /**
-     * What a shell runs to become a program that is connected: the password is in its environment, and in no argument. The launcher
-     * runs it in place of itself, so that no JVM stays behind a long session and Ctrl-C reaches the program alone.
+     * Returns a shell script that executes {@code program}, with the password in the environment and in no argument.
+     * The launcher runs it in its own process, so no JVM stays alive during a session and Ctrl-C reaches only the
+     * program.
      */
     String script(String program, List<String> arguments) {
         Stream<String> checked = ca.map(file -> Stream.of("PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + file))
@@ -159,7 +162,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
         String environment = Stream.concat(variables(), checked)
                 .map(pair -> "export " + quoted(pair) + "\n")
                 .collect(Collectors.joining());
-        // They would lead elsewhere.
+        // These two variables would override the host.
         return SCRIPT + "unset PGHOSTADDR PGSERVICE\n" + environment + "exec "
                 + Stream.concat(Stream.of(program), arguments.stream())
                         .map(Dsn::quoted)
@@ -167,7 +170,7 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 + "\n";
     }
 
-    /** How the launcher knows it from help. */
+    /** The launcher tells a script from a help page by this first line. */
     private static final String SCRIPT = "# spg99 runs this\n";
 
     private static String quoted(String word) {

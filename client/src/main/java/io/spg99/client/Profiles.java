@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** Servers that the user has logged in to: one file each, which nobody else can read, in the form of {@code dev.json}. */
+/**
+ * The servers that the user has logged in to. Each is a file in the format of {@code dev.json} that only the user can
+ * read.
+ */
 final class Profiles {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}");
@@ -60,7 +63,9 @@ final class Profiles {
             throw Failure.wrongCall("there is no profile '%s': %s"
                     .formatted(
                             name,
-                            known.isEmpty() ? "'spg99 login URL' makes one" : "there are " + String.join(", ", known)));
+                            known.isEmpty()
+                                    ? "'spg99 login URL' creates one"
+                                    : "the profiles are " + String.join(", ", known)));
         }
         return Server.read(file);
     }
@@ -73,16 +78,17 @@ final class Profiles {
         }
         throw Failure.wrongCall(
                 names.isEmpty()
-                        ? "no server is known here: './spg99 dev' starts one, 'spg99 login URL' remembers one,"
-                                + " SPG99_URL and SPG99_TOKEN name one"
-                        : "which server? Name it with --profile or SPG99_PROFILE: " + String.join(", ", names));
+                        ? "no server is configured: start one with './spg99 dev', save one with 'spg99 login URL',"
+                                + " or set SPG99_URL and SPG99_TOKEN"
+                        : "several servers are saved, so choose one with --profile or SPG99_PROFILE: "
+                                + String.join(", ", names));
     }
 
     void save(String name, Server server) throws IOException {
         Path file = file(name);
         Files.createDirectories(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        // Made readable for its owner only, then moved: at no time is there half a file, or one that others can read.
+        // The file is written with its final mode and then renamed, so it is never incomplete or readable by others.
         Path fresh = Files.createTempFile(
                 directory,
                 "new",

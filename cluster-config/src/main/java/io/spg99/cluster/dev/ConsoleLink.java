@@ -8,7 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** A link that opens the Console and logs in there, once: nobody has to copy an API key to look at their own machine. */
+/** A one-time link that logs a browser in to the Console, so that users of {@code dev} need not copy an API key. */
 final class ConsoleLink {
 
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -25,7 +25,7 @@ final class ConsoleLink {
         try (HttpClient http = HttpClient.newHttpClient()) {
             HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
             if (response.statusCode() != CREATED) {
-                throw new IOException("no link to the Console: status=" + response.statusCode());
+                throw new IOException("cannot create a login link for the Console: status=" + response.statusCode());
             }
             return url
                     + new ObjectMapper().readTree(response.body()).path("path").asText();

@@ -35,13 +35,13 @@ public final class Pem {
         try (PemReader reader = new PemReader(new StringReader(text))) {
             PemObject object = reader.readPemObject();
             if (object == null) {
-                throw new IOException("there is no PEM in it");
+                throw new IOException("it contains no PEM data");
             }
             return object.getContent();
         }
     }
 
-    /** Of the first certificate in the text: SHA-256 in hexadecimal digits. */
+    /** Returns the SHA-256 of the first certificate in the text, in hexadecimal. */
     public static String fingerprint(String certificate) throws IOException {
         return fingerprint(content(certificate));
     }

@@ -30,7 +30,7 @@ public final class SystemTimeline {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** Of {@link Begin}. */
+    /** The format version of {@link Begin}. */
     private static final int FORMAT = 1;
 
     private static final int ID_BYTES = 16;
@@ -53,7 +53,7 @@ public final class SystemTimeline {
         this.id = id;
     }
 
-    /** @param masterKey tells one platform's from another's that has the same bucket */
+    /** @param masterKey distinguishes platforms that share a bucket */
     public static TimelineId id(byte[] masterKey) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -76,7 +76,7 @@ public final class SystemTimeline {
         return "system/" + id + "/created";
     }
 
-    /** What was decided by whoever came first; decides it if nobody has. */
+    /** Returns the stored base, or stores a new one. The first writer wins. */
     Base base(NewBase bases) throws IOException {
         try {
             return read();
@@ -108,11 +108,12 @@ public final class SystemTimeline {
         String[] lines = new String(bytes, StandardCharsets.UTF_8).split("\n", -1);
         if (lines.length < 2 || !checksum(lines[0]).equals(lines[1])) {
             throw new IOException(
-                    "the system database's beginning is damaged, its checksum does not match: object=" + begin());
+                    "the system database's initial record is damaged, its checksum does not match: object=" + begin());
         }
         Begin begin = JSON.readValue(lines[0], Begin.class);
         if (begin.format() != FORMAT) {
-            throw new IOException("written by a newer program: object=" + begin() + " format=" + begin.format());
+            throw new IOException(
+                    "written by a newer version of SPG99: object=" + begin() + " format=" + begin.format());
         }
         return new Base(
                 begin.image(),

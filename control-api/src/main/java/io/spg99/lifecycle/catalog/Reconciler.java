@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a start, wakes the actors of all databases that were in the middle of something, so that their recovery finishes it:
- * a creation or deletion goes on, a writer that died with its node is noticed. One after the other, in small portions.
+ * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
+ * then completes a creation or deletion, or notices a writer that died with its node.
  */
 public final class Reconciler {
 
@@ -44,7 +44,9 @@ public final class Reconciler {
                                 run().whenComplete((seen, failure) -> {
                                     underWay.set(false);
                                     if (failure != null) {
-                                        LOG.warn("databases not looked after: reason={}", failure.getMessage());
+                                        LOG.warn(
+                                                "cannot list the databases to reconcile, will retry: reason={}",
+                                                failure.getMessage());
                                     }
                                 });
                             }
@@ -72,7 +74,7 @@ public final class Reconciler {
         for (DatabaseRow row : portion) {
             last = last.thenCompose(before -> settle(row)).exceptionally(failure -> {
                 LOG.warn(
-                        "database not settled: database={} state={} reason={}",
+                        "cannot reconcile a database, will retry: database={} state={} reason={}",
                         row.spec().databaseId(),
                         row.state(),
                         failure.getMessage());

@@ -14,7 +14,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** What has happened, newest first: the events of {@link EventRoutes}, for who looks back. */
+/** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 final class ActivityRoutes {
 
     private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state");
@@ -37,7 +37,7 @@ final class ActivityRoutes {
         }
         Optional<String[]> database = request.query("database").map(text -> text.split("/", -1));
         if (database.filter(parts -> parts.length != 2).isPresent()) {
-            throw ApiError.badField("database", "query parameter \"database\" must be like tenant/name");
+            throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
         }
         int limit = request.limit();
         return events.before(

@@ -5,13 +5,13 @@ import java.util.Set;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** An answer other than success, as the public contract words it. The message says what to do and goes to the user. */
+/** An error response of the API. The message goes to the user, and says what to do. */
 final class ApiError extends RuntimeException {
 
     /** Seconds after which a client may try again. */
     static final int RETRY_AFTER = 2;
 
-    /** Of body, path and headers. */
+    /** The statuses for a body, path or headers that are too large. */
     private static final Set<Integer> TOO_LARGE = Set.of(
             StatusCodes.CONTENT_TOO_LARGE.intValue(),
             StatusCodes.URI_TOO_LONG.intValue(),
@@ -49,9 +49,11 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.FORBIDDEN, "Forbidden", message, details);
     }
 
-    /** A browser's session is used by a page of somebody else, or by something that is no browser. */
+    /** A browser session is used by another site's page, or by a client that is not a browser. */
     static ApiError otherSite() {
-        return forbidden("this does not come from the Console's own page: open it anew, or use an API key", Map.of());
+        return forbidden(
+                "the request does not come from the Console's own page: reload the Console, or use an API key",
+                Map.of());
     }
 
     static ApiError preconditionFailed(String message) {
@@ -66,7 +68,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(
                 StatusCodes.METHOD_NOT_ALLOWED,
                 "MethodNotAllowed",
-                "this path does not know that method: use " + allowed,
+                "this path does not support that method: use " + allowed,
                 Map.of("allowed", allowed));
     }
 
@@ -83,7 +85,8 @@ final class ApiError extends RuntimeException {
                 StatusCodes.CONFLICT,
                 "OperationDisabled",
                 what
-                        + " is disabled on this platform (lifecycle-actions = disabled): databases wake when they are used and"
+                        + " is disabled on this platform (lifecycle-actions = disabled):"
+                        + " databases wake when they are used and"
                         + " stop when they are idle",
                 Map.of());
     }
@@ -107,16 +110,16 @@ final class ApiError extends RuntimeException {
     }
 
     /**
-     * What was sent is not HTTP as this server takes it.
+     * The request is not valid HTTP for this server.
      *
-     * @param status as HTTP has it: for a line or header that is too long, for instance
+     * @param status the HTTP status, for example for a line or header that is too long
      */
     static ApiError unreadable(StatusCode status, String reason) {
         boolean tooLarge = TOO_LARGE.contains(status.intValue());
         return new ApiError(
                 tooLarge ? status : StatusCodes.BAD_REQUEST,
                 tooLarge ? "TooLarge" : "BadRequest",
-                "the request cannot be read, correct it: " + reason,
+                "the request is malformed: " + reason,
                 Map.of());
     }
 
@@ -136,7 +139,7 @@ final class ApiError extends RuntimeException {
         return new ApiError(
                 StatusCodes.INTERNAL_SERVER_ERROR,
                 "Internal",
-                "something went wrong here; tell the operator this reference: " + reference,
+                "internal error; give the operator this reference, which identifies it in the log: " + reference,
                 Map.of("reference", reference));
     }
 

@@ -38,7 +38,7 @@ final class Idempotency {
             case Begun.First first -> first(request, word, handler);
             case Begun.Running running -> throw stillRuns();
             case Begun.Different different -> throw usedForAnother();
-            // Only requests for SQL are left so, and this is none.
+            // Only SQL requests are left in this state, so the key was used for another request.
             case Begun.Unanswered unanswered -> throw usedForAnother();
             case Begun.Answered answered ->
                 CompletableFuture.completedStage(Responses.text(StatusCodes.get(answered.status()), answered.body()));
@@ -55,11 +55,12 @@ final class Idempotency {
     }
 
     static ApiError stillRuns() {
-        return ApiError.unavailable("the first request with this Idempotency-Key still runs: try again in a moment");
+        return ApiError.unavailable(
+                "the first request with this Idempotency-Key is still running: try again in a moment");
     }
 
     static ApiError usedForAnother() {
-        return ApiError.conflict("this Idempotency-Key was used for another request: take a new one for each");
+        return ApiError.conflict("this Idempotency-Key was used for another request: use a new key for each request");
     }
 
     /** An answer that may be another one next time is not kept. */

@@ -30,7 +30,7 @@ final class StartupHandler extends ByteToMessageDecoder {
     private static final SqlError NO_TLS =
             new SqlError("28000", "this server accepts encrypted connections only", "Connect with sslmode=require.");
     private static final SqlError TOO_MANY =
-            new SqlError("53300", "sorry, too many clients already", "Retry in some seconds.");
+            new SqlError("53300", "sorry, too many clients already", "Retry in a few seconds.");
 
     private final ClientConnection connection;
     private final boolean admitted;
@@ -92,7 +92,7 @@ final class StartupHandler extends ByteToMessageDecoder {
         ctx.writeAndFlush(ctx.alloc().buffer(1).writeByte(ServerMessages.ACCEPT_TLS));
         ctx.pipeline().addFirst(connection.newEncryption());
         if (in.isReadable()) {
-            // The beginning of TLS or nothing at all: somebody in the middle could have put it there to be taken for
+            // Only a TLS handshake may follow, because a man in the middle could inject bytes that are then taken for
             // encrypted data (CVE-2021-23214). A client that has given up sends Terminate.
             ctx.pipeline().fireChannelRead(in.readBytes(in.readableBytes()));
         }
@@ -113,7 +113,7 @@ final class StartupHandler extends ByteToMessageDecoder {
         connection.gateway.cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
             if (failure != null || !found) {
                 LOG.info(
-                        "session {}: cancel request fits no session, remote={}{}",
+                        "session {}: cancel request matches no session, remote={}{}",
                         connection.id,
                         ctx.channel().remoteAddress(),
                         failure == null ? "" : ", " + failure);

@@ -68,7 +68,8 @@ public final class RedoWorker implements SnapshotMaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedoWorker.class);
 
-    private static final int READERS = 8;
+    /** Recovery has two dozen requests in flight to a far source, and its own reads must not queue behind them. */
+    private static final int READERS = 64;
 
     private final PostgresBinaries binaries;
     private final OsUser user;

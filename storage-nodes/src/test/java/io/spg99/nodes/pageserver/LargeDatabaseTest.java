@@ -149,9 +149,9 @@ class LargeDatabaseTest {
                         .filter(id -> id % 37 == 0)
                         .mapToLong(id -> (long) id * versions[id])
                         .sum();
-                String sum =
-                        "SELECT sum(id::bigint * version) FROM big WHERE id = ANY (ARRAY(SELECT generate_series(0, %d, 37)))";
-                assertEquals(Long.toString(expected), Workload.ask(connection, sum.formatted(ROWS - 1)));
+                String sum = "SELECT sum(id::bigint * version) FROM big"
+                        + " WHERE id = ANY (ARRAY(SELECT generate_series(0, " + (ROWS - 1) + ", 37)))";
+                assertEquals(Long.toString(expected), Workload.ask(connection, sum));
             }
             timeline.kill();
         }
@@ -212,7 +212,8 @@ class LargeDatabaseTest {
 
         /** Leaves a third in use of the first layers. */
         void emptyLayers() throws SQLException {
-            Cost cost = update(IntStream.range(0, Math.min(ROWS, 3 * LAYER)).filter(id -> id % 3 != 0));
+            Cost cost =
+                    update(IntStream.range(0, Math.min(ROWS / LAYER, 3) * LAYER).filter(id -> id % 3 != 0));
             assertTrue(cost.newBlocks() > cost.rows() + OTHER_BLOCKS, "compaction has copied blocks: " + cost);
             update(random.ints(100, 0, ROWS));
         }
@@ -243,7 +244,7 @@ class LargeDatabaseTest {
                     made.layers().size(),
                     (System.nanoTime() - began) / 1_000_000,
                     cost);
-            long changed = rows + OTHER_BLOCKS;
+            long changed = (long) rows + OTHER_BLOCKS;
             assertTrue(newBlocks <= changed + Math.min(MOST_BUDGET, LEAST_BUDGET + changed), cost.toString());
             assertTrue(made.layers().stream().allMatch(layer -> layer.blocks() <= LAYER));
             long held = made.layers().stream().mapToLong(Layer::blocks).sum();

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Finds the runs of a manifest's files, and loads their run tables on demand. Thread-safe. */
@@ -39,7 +38,7 @@ final class RunTables {
     void forEach(List<SnapshotFile> files, Visitor visitor) throws IOException {
         int next = 0;
         while (next < files.size()) {
-            Map<SnapshotFile, Integer> places = new IdentityHashMap<>();
+            IdentityHashMap<SnapshotFile, Integer> places = new IdentityHashMap<>();
             List<SnapshotFile> batch = new ArrayList<>();
             int end = next;
             for (long runs = 0; end < files.size(); end++) {

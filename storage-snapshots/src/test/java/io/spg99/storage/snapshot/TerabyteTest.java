@@ -51,7 +51,8 @@ class TerabyteTest {
 
     /** Only the control file has real blocks. */
     private static Manifest generate(MemoryStore objects, long bytes) throws IOException {
-        Path data = Files.createDirectories(root.resolve("data/global")).getParent();
+        Path data = root.resolve("data");
+        Files.createDirectories(data.resolve("global"));
         Files.write(data.resolve(DataDirectory.CONTROL), new byte[] {1});
         SnapshotStore store = new SnapshotStore(objects, BASE.timeline());
         Manifest image = new DataDirectory.Content(List.of(), Map.of()).imageManifest("image", BASE);
@@ -130,7 +131,8 @@ class TerabyteTest {
         CountingStore counting = new CountingStore(objects);
         SnapshotStore store = new SnapshotStore(counting, BASE.timeline());
         Manifest before = store.newest().orElseThrow();
-        Path data = Files.createDirectories(root.resolve("changed/base/5")).resolve("../..");
+        Path data = root.resolve("changed");
+        Files.createDirectories(data.resolve("base/5"));
         try (RandomAccessFile file =
                 new RandomAccessFile(data.resolve(LARGE.path()).toFile(), "rw")) {
             file.setLength(Blocks.SIZE);

@@ -48,7 +48,7 @@ final class LargeBench extends Benchmark {
 
     @Option(
             names = "--rounds",
-            defaultValue = "15",
+            defaultValue = "11",
             description = "Wakes of each database (default: ${DEFAULT-VALUE}).")
     private int rounds;
 

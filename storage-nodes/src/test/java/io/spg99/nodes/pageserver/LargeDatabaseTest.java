@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Counts what snapshots of a real, large database cost. {@code -Dspg99.large.megabytes} sets its size, from 300 on. Each
- * block holds one row, so the table is loaded with little WAL, and an update of n rows changes n blocks.
+ * Counts what snapshots of a real, large database cost. {@code -Dspg99.large.megabytes} sets its size, from 300 on.
+ * Each block holds one row, so the table is loaded with little WAL, and an update of n rows changes n blocks.
  */
 @LongRunning
 class LargeDatabaseTest {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the next snapshot of a data directory. It counts what the changes leave of each old layer, lets
  * {@link Compaction} choose blocks to copy, and writes changed and copied blocks to new layers in the order of the
- * files. It neither loads nor writes the run table of a file that it does not change. For one thread and one snapshot;
+ * files. It neither loads nor writes the run table of a file that it leaves as it is. For one thread and one snapshot;
  * blocks.
  */
 public final class SnapshotBuilder {

@@ -191,8 +191,8 @@ public final class SnapshotReader {
     }
 
     /**
-     * Single blocks of these, each by itself, in the order in which they lie in the layers; without those that the snapshot does not
-     * have. Takes some microseconds for each of them, and loads the run tables of their files.
+     * Returns these blocks one by one, in the order in which they lie in the layers. It leaves out those that the
+     * snapshot does not have. It takes some microseconds for each block, and loads the run tables of their files.
      *
      * @throws UncheckedIOException if a run table cannot be read
      */

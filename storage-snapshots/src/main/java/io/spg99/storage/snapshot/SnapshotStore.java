@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * timelines/&lt;id&gt;/snapshots/&lt;end&gt;-&lt;generation&gt;   manifests; the last name is the newest
  * timelines/&lt;id&gt;/snapshot-copies/&lt;end&gt;-&lt;generation&gt;   of each manifest, read if that is damaged
- * timelines/&lt;id&gt;/layers/&lt;made at&gt;-&lt;random&gt;        layers and objects of run tables; manifests name them
+ * timelines/&lt;id&gt;/layers/&lt;made at&gt;-&lt;random&gt;        layers, and objects of run tables
  * timelines/&lt;id&gt;/held/&lt;generation&gt;-&lt;end&gt;-&lt;generation&gt;   a generation that reads a snapshot, and which
  * </pre>
  *

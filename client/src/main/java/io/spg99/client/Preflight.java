@@ -25,12 +25,12 @@ final class Preflight {
 
     private static void checkRights(Api api, Json key, Change change) {
         if (change.kind() == Kind.CREATE_TENANT && key.get("scope").text().equals("tenant")) {
-            throw api.forbidden("this API key is only for tenant '%s'"
+            throw api.forbidden("this API key is limited to tenant '%s'"
                             .formatted(key.get("tenant").text()))
                     .about(change.title());
         }
         if (!key.get("permissions").items().contains(Json.of(change.kind().permission))) {
-            throw api.forbidden("this API key may not do that: use one with " + change.kind().permission)
+            throw api.forbidden("this API key lacks a permission: use one with " + change.kind().permission)
                     .about(change.title());
         }
     }
@@ -41,7 +41,7 @@ final class Preflight {
         if (tenants + databases == 0) {
             return;
         }
-        // A key for one tenant is not told the plan.
+        // A key for one tenant cannot see the plan.
         Json usage = api.find("/v2/account/usage?limit=1").orElse(Json.NULL);
         if (usage.get("limits").isObject()) {
             checkRoom(api, usage, "tenants", "/v2/tenants", tenants);
@@ -49,14 +49,13 @@ final class Preflight {
         }
     }
 
-    /** What is being deleted, or is about to be, still counts: a deletion takes time. */
+    /** Objects that are being deleted, or are about to be, still count, because a deletion takes time. */
     private static void checkRoom(Api api, Json usage, String what, String list, long added) {
         long limit = (long) usage.get("limits").get(what).number();
         long existing = (long) api.get(list + "?limit=1").get("total").number();
         if (added > 0 && existing + added > limit) {
-            throw Failure.failed(
-                    "the plan %s limits %s to %d, and the file would make them %d: delete some, or change the plan"
-                            .formatted(usage.get("plan").text(), what, limit, existing + added));
+            throw Failure.failed("the plan %s limits %s to %d, but the file needs %d: delete some, or change the plan"
+                    .formatted(usage.get("plan").text(), what, limit, existing + added));
         }
     }
 

@@ -54,7 +54,7 @@ public final class DevPlatform {
     private static final String TENANT = "demo";
     private static final String DATABASE = "app";
 
-    /** What is left after it, before the last resort, is for processes that have to be killed. */
+    /** Leaves time before the final deadline for killing processes that have not stopped. */
     private static final Duration STOP_LIMIT = Duration.ofMillis(8400);
 
     /** Where the Safekeepers run. */
@@ -123,7 +123,7 @@ public final class DevPlatform {
         ports.put("--gateway-port", given.gatewayPort());
         ports.put("--cluster-port", given.clusterPort());
         Ports.requireDifferent(ports);
-        // First of all: whoever starts a second one on it is told that, and not of the ports which the first one uses.
+        // The lock comes first, so that a second start reports the running platform and not its busy ports.
         DataDirectory.Locked directory = DataDirectory.lock(given.data());
         try {
             Options options = given.withPorts(
@@ -153,7 +153,7 @@ public final class DevPlatform {
         }
     }
 
-    /** What happens at a start; independent steps side by side, since most of them wait. */
+    /** The steps of a start. Independent steps run in parallel, because most of them wait. */
     private record Start(
             Options options, DataDirectory directory, Path postgres, OsUser user, Consumer<String> progress) {
 
@@ -163,7 +163,7 @@ public final class DevPlatform {
             try (ExecutorService steps = Executors.newVirtualThreadPerTaskExecutor()) {
                 CompletableFuture<PostgresBinaries> binaries = Blocking.run(steps, () -> {
                     if (!postgres.resolve("binaries").toFile().isDirectory()) {
-                        progress.accept("Unpacking PostgreSQL and making the first cluster (first start only) …");
+                        progress.accept("Unpacking PostgreSQL and creating the base image (first start only) …");
                     }
                     warnIfPostgresHomeIsGone();
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
@@ -183,7 +183,7 @@ public final class DevPlatform {
                         new NodeSettings.Secrets(masterKey, apiKey, SystemTimeline.id(masterKey)));
                 Node node = Node.start(
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
-                log.info("dev platform runs: data={} instance={}", directory.root(), directory.instance());
+                log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
                 return new DevPlatform(options, directory, node, pki, apiKey);
             }
         }
@@ -192,23 +192,18 @@ public final class DevPlatform {
         private void warnIfPostgresHomeIsGone() throws IOException {
             String home = SettingsFile.withDefaults(options.settings()).getString(SettingsFile.POSTGRES_HOME);
             if (home.isEmpty() && InstalledPostgres.forget(postgres.resolve("binaries"))) {
-                progress.accept(
-                        "Warning: the last start used an installed PostgreSQL, and this one uses the bundled one."
-                                + " Statements that need the former's extensions or lz4 fail until you start with"
-                                + " --postgres-home again.");
+                progress.accept("Warning: the last start used an installed PostgreSQL, and this one uses the"
+                        + " bundled one. Statements that need the installed one's extensions or lz4 fail"
+                        + " until you start with --postgres-home again.");
             }
         }
 
         private String howToStartSafekeepers() {
             String commands = SafekeeperId.ALL.stream()
-                    .map(id ->
-                            "  ./spg99 node --roles safekeeper --safekeeper-id %s --data \"%s\" --pki \"%s\" --seeds %s:%d"
-                                    .formatted(
-                                            id,
-                                            directory.safekeeper(id.value()),
-                                            directory.pki(),
-                                            HOST,
-                                            options.clusterPort()))
+                    .map(id -> ("  ./spg99 node --roles safekeeper --safekeeper-id %s --data"
+                                    + " \"%s\" --pki \"%s\" --seeds %s:%d")
+                            .formatted(
+                                    id, directory.safekeeper(id.value()), directory.pki(), HOST, options.clusterPort()))
                     .collect(Collectors.joining("\n"));
             return "To start them, each in a terminal of its own:\n\n" + commands + "\n";
         }
@@ -231,9 +226,9 @@ public final class DevPlatform {
     }
 
     /**
-     * Makes the demo database if this is the first start, and says how to reach it in {@code dev.json}.
+     * Creates the demo database at the first start, and writes its connection details to {@code dev.json}.
      *
-     * @return what the user needs to know to begin
+     * @return the welcome text
      */
     public String open() throws IOException {
         Map<String, @Nullable Object> access = access();
@@ -262,7 +257,7 @@ public final class DevPlatform {
         return HOST + ":" + options.gatewayPort();
     }
 
-    /** Made once; who has deleted it does not get it again, and there is nothing to connect to then. */
+    /** The demo database is created only once. The result is empty if the user has deleted it. */
     private Optional<ConnectionLines> demo(String apiUrl) throws IOException {
         if (!directory.hasDemo()) {
             DemoDatabase.make(apiUrl, apiKey, TENANT, DATABASE);
@@ -284,7 +279,7 @@ public final class DevPlatform {
                 "http://" + HOST + ":" + options.httpPort(), apiKey, login, gateway(), TENANT, DATABASE, rounds);
     }
 
-    /** What {@code dev.json} says, but for the API key: this goes to terminals and their logs. */
+    /** Shows the contents of {@code dev.json} without the API key, because terminals may be logged. */
     private String welcome(Map<String, @Nullable Object> access, String consoleLink) {
         return """
 
@@ -295,7 +290,7 @@ public final class DevPlatform {
                   Gateway  %s:%s   (CA: %s)
                   Demo     %s
 
-                Ctrl-C stops everything in order.""".formatted(
+                Ctrl-C shuts everything down cleanly.""".formatted(
                         directory.root(),
                         access.get("api_url"),
                         consoleLink,
@@ -304,7 +299,7 @@ public final class DevPlatform {
                         access.get("gateway_ca"),
                         access.get("connect") instanceof Map<?, ?> connect
                                 ? howToConnect(connect)
-                                : "was deleted; --reset brings it back, and forgets everything else");
+                                : "was deleted; --reset creates it again, but deletes all other data");
     }
 
     /** The URI for psql is what node-postgres and Go's drivers take as well. */
@@ -340,8 +335,8 @@ public final class DevPlatform {
     }
 
     /**
-     * After the cluster has excluded this node, as it does when the machine has slept: ends what is left, and starts again on the same
-     * directory and ports.
+     * Stops what remains and starts again with the same directory and ports. This is needed after the cluster has
+     * removed the node, as it does when the machine has slept.
      */
     public DevPlatform startAgain(Consumer<String> progress) throws IOException {
         if (stopHook != null) {
@@ -351,7 +346,7 @@ public final class DevPlatform {
         return start(options.withoutReset(), progress);
     }
 
-    /** Stops everything in order, in less than 10 s. */
+    /** Shuts everything down cleanly, in less than 10 s. */
     public void stop() {
         Deadline deadline = Deadline.in(STOP_LIMIT);
         node.stop(deadline);

@@ -23,7 +23,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** {@code spg99 join}: makes a machine a node of a platform that is there, once, before its node runs. Keys of its own never leave it. */
+/**
+ * {@code spg99 join}: adds a machine to an existing platform, once, before its node first runs. The machine's private
+ * keys never leave it.
+ */
 public final class Joining {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -45,11 +48,11 @@ public final class Joining {
         NodeFile file = NodeFile.read(config);
         JoinToken token = JoinToken.parse(word)
                 .orElseThrow(() -> new UserError(
-                        "this is no token, or not all of it: 'spg99 token create' prints one, a long word"));
+                        "the token is invalid or incomplete: copy the whole output of 'spg99 token create'"));
         try (DataDirectory.Locked locked = DataDirectory.lock(file.data())) {
             new Joining(file, DataDirectory.open(locked, false)).join(new JoinClient(token), token);
         }
-        say.accept("%s has joined, for %s. To start it: spg99 node --config %s"
+        say.accept("%s has joined with the roles %s. To start it: spg99 node --config %s"
                 .formatted(file.name(), String.join(", ", file.roleWords()), config));
     }
 
@@ -94,7 +97,8 @@ public final class Joining {
     private static String text(JsonNode papers, String field) throws IOException {
         String text = papers.path(field).asText();
         if (text.isEmpty()) {
-            throw new IOException("the platform's answer lacks something: is it of another version? field=" + field);
+            throw new IOException(
+                    "the platform's answer lacks a field, so check that it runs the same version: field=" + field);
         }
         return text;
     }

@@ -149,7 +149,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 lookSoon();
             }
             case Failed failed -> {
-                getContext().getLog().info("control nodes were not looked at or written down: {}", failed.cause());
+                getContext().getLog().info("cannot query or record the control nodes, will retry: {}", failed.cause());
                 lookSoon();
             }
         }
@@ -177,7 +177,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         }
     }
 
-    /** Nobody is asked while most control nodes are in this cluster, or the first one of just as many. */
+    /** Asks no node while this cluster has most control nodes, or half of them including the first. */
     private void askThoseElsewhere(Set<String> here) {
         Set<String> missing = others();
         int voters = missing.size() + 1;
@@ -199,7 +199,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** One that is away for now is still one of them. */
+    /** A control node that is currently unavailable stays in the list. */
     private void remember(Set<String> controls) {
         controls.addAll(known);
         byte[] lines = (String.join("\n", controls) + "\n").getBytes(StandardCharsets.UTF_8);
@@ -247,7 +247,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         } else if (!isMine(others)) {
             looks = 0;
         } else if (++looks > looksBefore(others)) {
-            getContext().getLog().info("there is no cluster: this node begins it: others={}", others);
+            getContext().getLog().info("no cluster was found, so this node creates it: others={}", others);
             looks = 0;
             cluster.manager().tell(Join.create(cluster.selfMember().address()));
         }
@@ -257,9 +257,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         if (!is(Standing.MEMBER, elsewhere)) {
             looks = 0;
         } else if (++looks > LOOKS_BEFORE) {
-            getContext()
-                    .getLog()
-                    .warn("there are two clusters: this node leaves the smaller one: others={}", elsewhere);
+            getContext().getLog().warn("two clusters exist, so this node leaves the smaller one: others={}", elsewhere);
             looks = 0;
             cluster.manager().tell(Down.apply(cluster.selfMember().address()));
         }

@@ -27,7 +27,7 @@ final class WalFollow implements WalProvider.Following {
 
     private static final Logger LOG = LoggerFactory.getLogger(WalFollow.class);
 
-    /** Before Safekeepers that had nothing more to say are asked again. */
+    /** The pause before Safekeepers that had no more WAL are asked again. */
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private static final Duration STOP_LIMIT = Duration.ofSeconds(2);
@@ -81,11 +81,11 @@ final class WalFollow implements WalProvider.Following {
         }
         try {
             if (!thread.join(STOP_LIMIT)) {
-                throw new IllegalStateException("WAL still comes in: generation=" + spec.generation());
+                throw new IllegalStateException("WAL is still being received: generation=" + spec.generation());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while WAL was coming in", e);
+            throw new IllegalStateException("interrupted while receiving WAL", e);
         }
         return received;
     }

@@ -57,14 +57,16 @@ final class Responses {
     static HttpResponse outcomeUnknown(String cause) {
         Map<String, Object> body = new LinkedHashMap<>();
         body.put("error", "Unavailable");
-        body.put("message", cause + ", so the outcome is unknown: check what became of the request before you retry");
+        body.put(
+                "message",
+                cause + ", so the outcome is unknown: check whether the request took effect before you retry");
         body.put("details", Map.of());
         body.put("outcome", "unknown");
         return json(StatusCodes.SERVICE_UNAVAILABLE, body)
                 .addHeader(RawHeader.create("Retry-After", String.valueOf(ApiError.RETRY_AFTER)));
     }
 
-    /** As answers have it. */
+    /** Serializes a value as in responses. */
     static String write(Object value) {
         try {
             return UNPRINTABLE

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What the leases of one Gateway count. */
+/** The lease metrics of one Gateway. */
 public final class LeaseMetrics {
 
     private final AtomicInteger active = new AtomicInteger();
@@ -13,7 +13,7 @@ public final class LeaseMetrics {
     public LeaseMetrics(MeterRegistry registry) {
         registry.gauge("spg99.lease.active", active);
         acquired = Counter.builder("spg99.lease.acquire")
-                .description("leases asked for, repetitions of the same wish not counted")
+                .description("lease requests, not counting repeats")
                 .register(registry);
     }
 

@@ -88,7 +88,7 @@ cat >"$work/load/config.json" <<END
   "Env": ["PATH=/usr/bin", "HOME=/var/lib/spg99", "LC_ALL=C.UTF-8", "SPG99_JAVA_HOME=/usr/lib/jvm", "SPG99_CACHE=/tmp/spg99",
    "SPG99_TRAINING=off"],
   "Volumes": {"/var/lib/spg99": {}}, "StopSignal": "SIGTERM",
-  "ExposedPorts": {"6432/tcp": {}, "8443/tcp": {}, "8558/tcp": {}, "17355/tcp": {}, "17356/tcp": {}}},
+  "ExposedPorts": {"6432/tcp": {}, "8443/tcp": {}, "8558/tcp": {}, "17355/tcp": {}, "17356/tcp": {}, "17357/tcp": {}}},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$first", "sha256:$second", "sha256:$third"]},
  "history": [{"created": "$time", "created_by": "Java, system"}, {"created": "$time", "created_by": "SPG99"},
   {"created": "$time", "created_by": "data"}]}

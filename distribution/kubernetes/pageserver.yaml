@@ -1,4 +1,4 @@
-# The Pageserver: makes snapshots.
+# The Pageserver makes snapshots and serves their pages. Each further replica needs a token of its own.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -63,6 +63,7 @@ spec:
             - {name: SPG99_ADDRESS, value: $(POD_NAME).spg99}
           ports:
             - {name: cluster, containerPort: 17355}
+            - {name: pages, containerPort: 17357}
             - {name: status, containerPort: 8558}
           # A first start takes longer: PostgreSQL is unpacked.
           startupProbe:

@@ -164,7 +164,7 @@ final class RemoteBench extends Benchmark {
         int limit = Math.max(1, megabytes() / CACHES_PER_DATABASE);
         prepare(directory, bucket, List.of(state), List.of("-Dspg99.compute.profiles.L1.cache-limit=" + limit + "MiB"));
         if (state == RemoteState.EMPTY) {
-            database(state).emptyPageCache();
+            database(state).dev().deletePageCache();
         }
         System.out.printf("TPC-B for %d s, %s, the compute caches %d MB%n", length.toSeconds(), state.label, limit);
         RemoteWrites.measure(database(state), length);

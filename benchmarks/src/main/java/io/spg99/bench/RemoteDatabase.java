@@ -1,6 +1,5 @@
 package io.spg99.bench;
 
-import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.BucketRequest;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.FarBucket;
@@ -148,15 +147,9 @@ final class RemoteDatabase implements AutoCloseable {
         bucket.awaitQuiet(timeline, QUIET);
     }
 
-    void emptyPageCache() throws IOException {
-        FileTree.delete(dev.data().resolve("page-cache"));
-    }
-
     /** The requests for this database's objects that began between two values of {@link System#nanoTime}. */
     List<BucketRequest> requests(long from, long to) {
-        return bucket.requests(timeline).stream()
-                .filter(request -> request.began() >= from && request.began() <= to)
-                .toList();
+        return bucket.requests(timeline, from, to);
     }
 
     @Override

@@ -42,12 +42,6 @@ final class RemoteWork {
 
     static final int CLIENTS = 8;
 
-    /**
-     * The delay while round trips are counted. It is longer than all other work of a wake, so a background request
-     * cannot lengthen the chain of requests that end before the first row.
-     */
-    private static final Duration COUNTING_DELAY = Duration.ofMillis(400);
-
     private final FarBucket bucket;
     private final Duration delay;
     private final Duration load;
@@ -68,7 +62,7 @@ final class RemoteWork {
             database.pgbench().run(CLIENTS, load, List.of("--protocol=prepared"));
         }
         if (state == RemoteState.EMPTY) {
-            database.emptyPageCache();
+            database.dev().deletePageCache();
         }
         String balance = "SELECT abalance FROM pgbench_accounts WHERE aid = ";
         Result result = switch (row) {
@@ -93,7 +87,7 @@ final class RemoteWork {
     }
 
     private Result roundTrips(RemoteDatabase database) throws SQLException {
-        bucket.delay(COUNTING_DELAY);
+        bucket.delay(FarBucket.COUNTING_DELAY);
         try {
             Result wake = wake(database, "SELECT 1");
             int trips = BucketRequest.inSequence(wake.requests(), wake.began() + (long) (wake.value() * 1e6));

@@ -70,6 +70,10 @@ public final class ClusterNodeProcess implements AutoCloseable {
         }
     }
 
+    public Metrics metrics() throws IOException {
+        return new Metrics(HttpProbe.text(ready.resolve("/metrics")));
+    }
+
     public long pid() {
         return process.pid();
     }

@@ -2,6 +2,7 @@ package io.spg99.tests.process;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.socket.FreePort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -108,6 +109,18 @@ public final class DevProcess implements AutoCloseable {
 
     public Path data() {
         return data;
+    }
+
+    /** The Pageserver's cache, which exists only over S3. */
+    public Path pageCache() {
+        return data.resolve("page-cache");
+    }
+
+    /** Moves the directory away first, because the Pageserver may be adding files to it. */
+    public void deletePageCache() throws IOException {
+        if (Files.exists(pageCache())) {
+            FileTree.delete(Files.move(pageCache(), data.resolve("deleted-page-cache")));
+        }
     }
 
     public Process process() {

@@ -14,6 +14,12 @@ public final class FarBucket implements AutoCloseable {
 
     public static final long BYTES_PER_SECOND = 60_000_000;
 
+    /**
+     * The delay for counting round trips. It is longer than all other work of a wake, so that background requests do
+     * not lengthen the chain of requests that end before the first row.
+     */
+    public static final Duration COUNTING_DELAY = Duration.ofMillis(400);
+
     private static final Duration QUIET_LIMIT = Duration.ofMinutes(10);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
 
@@ -55,9 +61,15 @@ public final class FarBucket implements AutoCloseable {
         proxy.delay(perRequest);
     }
 
-    /** The requests for one timeline's objects since {@link #clearLog}, in the order of their arrival. */
-    public List<BucketRequest> requests(String timeline) {
-        return proxy.requests(timeline);
+    /**
+     * The logged requests that began between two values of {@link System#nanoTime}, in the order of their arrival.
+     *
+     * @param part of their target, such as the ID of a timeline
+     */
+    public List<BucketRequest> requests(String part, long from, long to) {
+        return proxy.requests(part).stream()
+                .filter(request -> request.began() >= from && request.began() <= to)
+                .toList();
     }
 
     public void clearLog() {
@@ -68,8 +80,9 @@ public final class FarBucket implements AutoCloseable {
     public void awaitQuiet(String timeline, Duration quiet) {
         long began = System.nanoTime();
         while (true) {
-            long last =
-                    requests(timeline).stream().mapToLong(BucketRequest::ended).reduce(began, Math::max);
+            long last = proxy.requests(timeline).stream()
+                    .mapToLong(BucketRequest::ended)
+                    .reduce(began, Math::max);
             long now = System.nanoTime();
             if (last <= now - quiet.toNanos()) {
                 return;

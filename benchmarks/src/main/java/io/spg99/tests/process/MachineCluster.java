@@ -24,13 +24,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * A platform of eight machines: {@link #CONTROLS three} with control and compute, three Safekeepers of which one has the Pageserver, and
+ * A platform of eight machines: {@link #CONTROLS three} with control and compute, three with a Safekeeper and a Pageserver, and
  * two Gateways. The first makes the platform, the others join with tokens. Their object storage is a MinIO server on a ninth one, or a
  * directory where that program is not installed. Others lie idle until they {@linkplain #replace replace} one.
  */
 public final class MachineCluster implements AutoCloseable {
 
     public static final int CONTROLS = 3;
+
+    /** The machines that begin with a Safekeeper and a Pageserver. */
+    public static final List<Integer> STORAGE_NODES = List.of(4, 5, 6);
 
     /** The first of two. */
     public static final int GATEWAY = 7;
@@ -145,8 +148,7 @@ public final class MachineCluster implements AutoCloseable {
     private String configuration(int machine, int place) {
         String roles = switch (place) {
             case 1, 2, 3 -> "[control, compute]";
-            case 4 -> "[safekeeper, pageserver]";
-            case 5, 6 -> "[safekeeper]";
+            case 4, 5, 6 -> "[safekeeper, pageserver]";
             default -> "[gateway]";
         };
         return """

@@ -9,6 +9,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
+import io.spg99.tests.Limits;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.ledger.PgbenchLedger;
@@ -63,6 +64,12 @@ class ClusterIT {
 
     private static final int CLIENTS = 4;
 
+    /**
+     * These machines restart with a certificate in its last year, and must get a new one. The first has the CA's key,
+     * and the second has to ask a control node.
+     */
+    private static final Set<Integer> RENEWING = Set.of(2, MachineCluster.GATEWAY);
+
     /** SQLSTATE with which a server that ends takes leave of its clients. */
     private static final String GOING = "57P01";
 
@@ -81,10 +88,18 @@ class ClusterIT {
 
     /** @param gateway machines, in the order in which its clients try them */
     private Ledger openLedger(String database, int... gateway) throws Exception {
+        create(database);
+        return startLedger(database, gateway);
+    }
+
+    private void create(String database) {
         JsonNode made = cluster.api(2)
                 .post("/v2/tenants/bank/dbs", "{\"name\": \"" + database + "\"}")
                 .body();
         assertEquals(database, made.path("name").asText(), made::toString);
+    }
+
+    private Ledger startLedger(String database, int... gateway) throws Exception {
         Ledger ledger = new Ledger(
                         cluster.jdbcUrl(database, gateway),
                         tenant.path("pg_user").asText(),
@@ -105,7 +120,7 @@ class ClusterIT {
 
     /** The other tests also run without these programs, with less effect. This one reports that as a skipped test. */
     @Test
-    @Order(9)
+    @Order(10)
     void givenMinioAndPgbench_whenTheClusterHasRun_thenItsObjectsAreInTheBucket() throws IOException {
         assumeTrue(Program.find("minio").isPresent(), "minio is not installed, so the cluster used a directory");
         assumeTrue(
@@ -115,25 +130,18 @@ class ClusterIT {
         }
     }
 
-    /** One with the authority's key makes its own, another one asks for it. */
-    @Test
-    @Order(0)
-    void givenCertificatesInTheirLastYear_whenNodesStart_thenTheyHaveNewOnes() throws Exception {
-        for (int machine : List.of(2, MachineCluster.GATEWAY)) {
-            ClusterNodeProcess node = cluster.node(machine);
-            node.stop();
-            cluster.age(machine);
-            assertTrue(end(cluster.memberCertificate(machine))
-                    .isBefore(Instant.now().plus(Duration.ofDays(365))));
-            node.startAgain();
-        }
-        for (int machine : List.of(2, MachineCluster.GATEWAY)) {
-            Path certificate = cluster.memberCertificate(machine);
-            Awaitility.await(certificate.toString())
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> end(certificate).isAfter(Instant.now().plus(Duration.ofDays(700))));
-        }
-        cluster.awaitAllReady();
+    /** The machine's node must not be running. */
+    private void ageCertificate(int machine) throws IOException, CertificateException {
+        cluster.age(machine);
+        assertTrue(
+                end(cluster.memberCertificate(machine)).isBefore(Instant.now().plus(Duration.ofDays(365))));
+    }
+
+    private void awaitRenewal(int machine) {
+        Path certificate = cluster.memberCertificate(machine);
+        Awaitility.await(certificate.toString())
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> end(certificate).isAfter(Instant.now().plus(Duration.ofDays(700))));
     }
 
     private static Instant end(Path certificate) throws IOException, CertificateException {
@@ -212,8 +220,15 @@ class ClusterIT {
                 }
                 ClusterNodeProcess node = cluster.node(machine);
                 node.stop();
+                boolean renews = classPath.isEmpty() && RENEWING.contains(machine);
+                if (renews) {
+                    ageCertificate(machine);
+                }
                 node.startAgain(classPath);
                 cluster.awaitAllReady();
+                if (renews) {
+                    awaitRenewal(machine);
+                }
                 if (classPath.isEmpty() && machine > MachineCluster.CONTROLS && machine < MachineCluster.GATEWAY) {
                     assertEquals(3, followers("rolling" + restarts), "the next Safekeeper may go: m" + machine);
                 }
@@ -272,8 +287,69 @@ class ClusterIT {
         }
     }
 
+    /**
+     * The faults are shorter than the cluster needs to notice them, so the compute keeps asking the lost Pageserver.
+     * The replacement of the Safekeepers' machines kills each Pageserver.
+     */
     @Test
     @Order(5)
+    void whenEachPageserverIsFrozenAndCutOffInTurn_thenNoQueryFailsAndEveryPageIsRight() throws Exception {
+        assumeTrue(Program.find("minio").isPresent(), "minio is not installed, and a directory has no page service");
+        create("pages");
+        ColdTables cold = new ColdTables(
+                cluster.jdbcUrl("pages", MachineCluster.GATEWAY),
+                tenant.path("pg_user").asText(),
+                tenant.path("pg_password").asText());
+        cold.create();
+        cluster.api(1).stop("bank", "pages");
+        cluster.api(1).awaitSnapshot("bank", "pages", Limits.HANG);
+        try (Ledger ledger = startLedger("pages", MachineCluster.GATEWAY)) {
+            ClusterNodeProcess compute = cluster.node(cluster.writersMachine(1, "bank", "pages"));
+            for (MachineFault fault : List.of(MachineFault.FROZEN, MachineFault.CUT)) {
+                long fromBucket = 0;
+                for (int machine : MachineCluster.STORAGE_NODES) {
+                    awaitPageService(cold, compute);
+                    long before = pageReads(compute, "source=bucket");
+                    fault.strike(cluster, machine);
+                    try {
+                        cold.readNext();
+                        cold.readNext();
+                        ledger.awaitProgress(5);
+                    } finally {
+                        fault.end(cluster, machine);
+                    }
+                    fromBucket += pageReads(compute, "source=bucket") - before;
+                    cluster.awaitAllReady();
+                    ledger.awaitProgress(5);
+                }
+                assertTrue(fromBucket > 0, "one of them owned the timeline: " + fault);
+            }
+            awaitPageService(cold, compute);
+            ledger.stop();
+            ledger.verify();
+            assertEquals(Map.of(), ledger.failures());
+        }
+    }
+
+    /** No compute node has a Pageserver, so a read that one answers has crossed the network with TLS. */
+    private static void awaitPageService(ColdTables cold, ClusterNodeProcess compute) throws IOException {
+        long before = pageReads(compute, "source=pageserver");
+        Awaitility.await("a Pageserver serves pages")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> {
+                    cold.readNext();
+                    return pageReads(compute, "source=pageserver") > before;
+                });
+    }
+
+    private static long pageReads(ClusterNodeProcess compute, String... labels) throws IOException {
+        return (long) compute.metrics().sum("spg99_page_reads_seconds_count", labels);
+    }
+
+    @Test
+    @Order(6)
     void whenTheWritersMachineVanishes_thenAnotherGoesOnAndNothingIsLost() throws Exception {
         try (Ledger ledger = openLedger("lost", MachineCluster.GATEWAY + 1)) {
             int lost = cluster.writersMachine(1, "bank", "lost");
@@ -293,7 +369,7 @@ class ClusterIT {
 
     /** {@link MachineFaultsIT} has the rest. */
     @Test
-    @Order(6)
+    @Order(7)
     void whenMachinesAreLost_thenNothingIsLost() throws Exception {
         Random random = Seed.random();
         MachineLosses losses = new MachineLosses(cluster, tenant);
@@ -313,7 +389,7 @@ class ClusterIT {
 
     /** The first control node is not there when the others start again. */
     @Test
-    @Order(7)
+    @Order(8)
     void whenAllWereOffAndOneIsLost_thenTheOthersBeginAgainWithEverything() throws Exception {
         try (Ledger ledger = openLedger("off", MachineCluster.GATEWAY)) {
             ledger.stop();
@@ -330,9 +406,9 @@ class ClusterIT {
         }
     }
 
-    /** One after the other, as docs/operations/upgrades.md says; the first of them has the Pageserver too. */
+    /** One after the other, as docs/operations/upgrades.md says. Each machine takes a Pageserver with it. */
     @Test
-    @Order(8)
+    @Order(9)
     void whenEachSafekeepersMachineIsReplacedByAnEmptyOne_thenAllSleepingDatabasesWakeWithWhatTheyHad()
             throws Exception {
         List<Ledger> asleep = new ArrayList<>();
@@ -342,15 +418,24 @@ class ClusterIT {
             cluster.api(1).stop("bank", database);
             asleep.add(ledger);
         }
-        try (Ledger awake = openLedger("awake", MachineCluster.GATEWAY)) {
-            for (int machine = MachineCluster.CONTROLS + 1; machine < MachineCluster.GATEWAY; machine++) {
+        try (Ledger woken = openLedger("woken", MachineCluster.GATEWAY);
+                Ledger awake = openLedger("awake", MachineCluster.GATEWAY)) {
+            woken.stop();
+            cluster.api(1).stop("bank", "woken");
+            for (int machine : MachineCluster.STORAGE_NODES) {
+                cluster.api(1).awaitSnapshot("bank", "woken", Limits.HANG);
                 int other = cluster.replace(machine);
+                // The cluster still lists the killed Pageserver. The wake has no block on its disk, and the snapshot
+                // of the stop may be up to the timeline's next Pageserver.
+                woken.verify();
+                cluster.api(1).stop("bank", "woken");
                 String id = "sk" + (machine - MachineCluster.CONTROLS);
                 awaitSafekeepers(id + " says on machine " + other + " that it is new", detail -> detail.contains(id));
                 awaitSafekeepers(id + " has everything", "3 of 3 Safekeepers reachable"::equals);
                 awake.awaitProgress(20);
             }
             cluster.awaitAllReady();
+            cluster.api(1).awaitSnapshot("bank", "woken", Limits.HANG);
             for (Ledger ledger : asleep) {
                 ledger.verify();
                 ledger.close();
@@ -358,6 +443,7 @@ class ClusterIT {
             awake.awaitProgress(20);
             awake.stop();
             awake.verify();
+            assertEquals(Map.of(), awake.failures());
         }
     }
 

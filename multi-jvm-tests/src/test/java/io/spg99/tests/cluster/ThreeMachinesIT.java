@@ -81,7 +81,7 @@ class ThreeMachinesIT {
     private String configuration(int machine) {
         return """
                 spg99 {
-                  node { roles = [control, compute, gateway, safekeeper%s], name = db%d, data = "%s" }
+                  node { roles = [control, compute, gateway, safekeeper, pageserver], name = db%d, data = "%s" }
                   address.advertise = "%s"
                   cluster.seeds = ["%s:17355", "%s:17355", "%s:17355"]
                   safekeeper.id = sk%d
@@ -89,7 +89,6 @@ class ThreeMachinesIT {
                 pekko.cluster.failure-detector.acceptable-heartbeat-pause = 4s
                 %s
                 """.formatted(
-                        machine == 1 ? ", pageserver" : "",
                         machine,
                         data(machine),
                         machines.address(machine),

@@ -144,10 +144,20 @@ final class DiskCache {
             if (index.remove(chunk)) {
                 damaged.increment();
                 warn("a chunk of the page cache is damaged, and is fetched again", file, e);
+                if (Files.notExists(file)) {
+                    removeMissing(chunk.timeline());
+                }
                 delete(file);
             }
             return false;
         }
+    }
+
+    /** Files are seldom deleted alone, and a pull would skip the others while the index still has them. */
+    private void removeMissing(TimelineId timeline) {
+        index.chunksOf(timeline).stream()
+                .filter(chunk -> Files.notExists(directory.resolve(chunk.file())))
+                .forEach(index::remove);
     }
 
     /** Returns false if there is no room for the chunk. */

@@ -1,4 +1,4 @@
-# The Pageserver makes snapshots and serves their pages. Each further replica needs a token of its own.
+# The Pageserver makes snapshots and serves their pages.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

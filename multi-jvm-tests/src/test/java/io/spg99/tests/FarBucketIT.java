@@ -218,13 +218,13 @@ class FarBucketIT {
         if (dev.api().database("demo", "app").path("state").asText().equals("stopped")) {
             return;
         }
+        long asked = System.nanoTime();
         dev.api().stop("demo", "app");
-        long stopped = System.nanoTime();
-        dev.api().awaitSnapshot("demo", "app", Limits.HANG);
         Awaitility.await("the start object")
                 .atMost(Limits.HANG)
-                .until(() -> bucket.requests(timeline + "/start/", stopped, System.nanoTime()).stream()
+                .until(() -> bucket.requests(timeline + "/start/", asked, System.nanoTime()).stream()
                         .anyMatch(request -> request.operation().equals("PUT")));
+        dev.api().awaitSnapshot("demo", "app", Limits.HANG);
         bucket.awaitQuiet(timeline, QUIET);
     }
 

@@ -147,20 +147,25 @@ final class ComputeRole {
         return placement;
     }
 
-    /** This is best effort: a timeline's objects are deleted even if its Pageserver does not answer. */
+    /**
+     * Asks every Pageserver, because one that owned the timeline earlier may still have work planned for it. This is
+     * best effort: a timeline's objects are deleted even if a Pageserver does not answer.
+     */
     private CompletionStage<?> forgetTimeline(TimelineId timeline) {
-        return discovery
-                .pageservers()
-                .of(timeline)
-                .<CompletionStage<?>>map(pageserver -> AskPattern.<PageserverCommand, PageserverReply>ask(
-                                pageserver,
-                                replyTo -> new PageserverCommand.Forget(timeline, replyTo),
-                                FORGET_LIMIT,
-                                node.system().scheduler())
-                        .exceptionally(failure -> {
-                            LOG.warn("timeline={} its Pageserver does not answer: {}", timeline, failure.toString());
-                            return new PageserverReply.Forgotten(timeline);
-                        }))
-                .orElseGet(() -> CompletableFuture.completedStage(null));
+        return CompletableFuture.allOf(discovery.pageservers().all().stream()
+                .map(pageserver -> forget(pageserver, timeline).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletionStage<PageserverReply> forget(ActorRef<PageserverCommand> pageserver, TimelineId timeline) {
+        return AskPattern.<PageserverCommand, PageserverReply>ask(
+                        pageserver,
+                        replyTo -> new PageserverCommand.Forget(timeline, replyTo),
+                        FORGET_LIMIT,
+                        node.system().scheduler())
+                .exceptionally(failure -> {
+                    LOG.warn("timeline={} a Pageserver does not answer: {}", timeline, failure.toString());
+                    return new PageserverReply.Forgotten(timeline);
+                });
     }
 }

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The server that a command talks to. There is no "current" one that an earlier command has set: it is named in the call, or by the
- * environment, or it is the {@code dev} platform of this directory, or the only one that there is a profile for.
+ * The server that a command calls. No earlier command sets a "current" server. It is named by an option or the
+ * environment, or it is the {@code dev} platform of this directory, or the only saved profile.
  *
- * @param url    without a slash at its end
- * @param key    empty if none is known: what needs none works all the same
- * @param ca     certificate authority of the Gateway, if it is on this machine
- * @param apiCa  the one of the API itself, if that is not of those which everybody knows
+ * @param url without a trailing slash
+ * @param key empty if none is known; public routes work without one
+ * @param ca the Gateway's CA certificate, if it is on this machine
+ * @param apiCa the API's CA certificate, if the system does not trust it
  * @param origin where the address was read, for messages
  * @param keyOrigin where the key was read, for messages
  */
@@ -23,7 +23,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
 
     private static final Path DEV_FILE = Path.of(".spg99", "dev.json");
 
-    /** Where a node keeps its data if it is not told otherwise. */
+    /** The default data directory of a node. */
     private static final String NODE_DATA = "/var/lib/spg99";
 
     private static final String TOKEN = "SPG99_TOKEN";
@@ -61,12 +61,12 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
     static String key(String text, String keyOrigin) {
         String key = TextInput.unquoted(text).replaceFirst("^Bearer +", "");
         if (!key.matches("[!-~]{0,%d}".formatted(MAX_KEY_LENGTH))) {
-            throw Failure.wrongCall("what is in %s is no API key: a key is one word".formatted(keyOrigin));
+            throw Failure.wrongCall("%s does not contain an API key: a key is one word".formatted(keyOrigin));
         }
         return key;
     }
 
-    /** What {@code spg99 dev} wrote, here or in a directory above. */
+    /** Reads the file that {@code spg99 dev} wrote in this directory or in a parent. */
     private static Optional<Server> dev(Path directory) {
         for (Path at = directory.toAbsolutePath().normalize(); at != null; at = at.getParent()) {
             Path file = at.resolve(DEV_FILE);
@@ -78,23 +78,24 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         return Optional.empty();
     }
 
-    /** The control node of this machine, for whoever may read its files: only the system's administrator decides what is there. */
+    /**
+     * Reads the file of this machine's control node. Its owner is not checked, because only root can place it there.
+     */
     private static Optional<Server> node(Caller caller) {
         Path file = Path.of(caller.variable("SPG99_NODE_DATA").orElse(NODE_DATA), "dev.json");
         return Optional.of(file).filter(Files::isReadable).map(Server::read);
     }
 
-    /** In a directory that others write to, such as /tmp, it could be anybody's, and our passwords would go where it says. */
+    /** In a shared directory such as /tmp, another user could plant a file that sends our passwords to their server. */
     private static void requireOwn(Path file) {
         Path self = Path.of("/proc/self");
         try {
             if (Files.exists(self) && !Files.getOwner(self).equals(Files.getOwner(file))) {
-                throw Failure.failed(
-                        "%s belongs to %s, not to you: to use it all the same, set SPG99_URL and SPG99_TOKEN"
-                                .formatted(file, Files.getOwner(file).getName()));
+                throw Failure.failed("%s belongs to %s, not to you: to use it anyway, set SPG99_URL and SPG99_TOKEN"
+                        .formatted(file, Files.getOwner(file).getName()));
             }
         } catch (IOException e) {
-            throw Failure.failed("%s cannot be looked at: %s".formatted(file, e.getMessage()));
+            throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
     }
 
@@ -107,7 +108,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
             throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
         if (json.get("api_url").text().isEmpty()) {
-            throw Failure.failed("%s does not say where the server is (api_url)".formatted(file));
+            throw Failure.failed("%s lacks the server's address (api_url)".formatted(file));
         }
         return new Server(
                 checked(json.get("api_url").text()),
@@ -135,16 +136,18 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         try {
             uri = new URI(text);
         } catch (URISyntaxException e) {
-            throw Failure.wrongCall("'%s' is no address: %s".formatted(address, e.getReason()));
+            throw Failure.wrongCall("'%s' is not a valid address: %s".formatted(address, e.getReason()));
         }
         if (uri.getRawUserInfo() != null) {
-            throw Failure.wrongCall("the address must not hold a user or a password: the key is asked for");
+            throw Failure.wrongCall(
+                    "the address must not contain a user or a password: 'spg99 login' prompts for the API key");
         }
         if (uri.getHost() == null
                 || !List.of("http", "https").contains(uri.getScheme())
                 || uri.getRawQuery() != null
                 || uri.getRawFragment() != null) {
-            throw Failure.wrongCall("'%s' is no address: write it like https://spg99.example.com".formatted(address));
+            throw Failure.wrongCall(
+                    "'%s' is not a valid address: use the form https://spg99.example.com".formatted(address));
         }
         return text.replaceAll("/+$", "");
     }

@@ -36,11 +36,11 @@ final class EarlierJournal implements AutoCloseable {
         this.connection = connection;
     }
 
-    /** Blocks until it serves, for longer if it was not shut down in order. */
+    /** Blocks until the server accepts connections, which takes longer after a crash. */
     static EarlierJournal open(PostgresBinaries binaries, OsUser user, Path directory, String password)
             throws IOException {
         PostgresProcess.removeRemains(directory);
-        // A copy of the directory may be somebody else's.
+        // A copied directory may belong to another user.
         user.ownTree(directory);
         Files.deleteIfExists(directory.resolve("postmaster.pid"));
         int port = FreePort.on(InetAddress.getLoopbackAddress());
@@ -65,7 +65,7 @@ final class EarlierJournal implements AutoCloseable {
                             "jdbc:postgresql://127.0.0.1:" + port + "/postgres?sslmode=disable", USER, password));
         } catch (ExecutionException | TimeoutException | SQLException | InterruptedException e) {
             server.kill();
-            throw new IOException("the earlier journal's PostgreSQL did not start: " + server.lastError(), e);
+            throw new IOException("the old journal's PostgreSQL did not start: " + server.lastError(), e);
         }
     }
 

@@ -1,11 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -20,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Databases that older base images made have the LC_CTYPE {@code C}, with which text search and pg_trgm know no letters but those of
- * ASCII. Where nothing was computed with it, it becomes {@code C.UTF-8} before the first client is let in. Elsewhere indexes have to be made
- * anew, which takes as long as it takes: the owner says when, by calling {@code spg99.renew_ctype()}.
+ * Databases from older base images have the LC_CTYPE {@code C}, with which text search and pg_trgm recognize only ASCII
+ * letters. If nothing depends on it, it becomes {@code C.UTF-8} before the first client is admitted. Otherwise indexes
+ * must be rebuilt, which can take long, so the owner chooses when by calling {@code spg99.renew_ctype()}.
  */
 final class DatabaseCtype {
 
@@ -64,12 +62,12 @@ final class DatabaseCtype {
         }
     }
 
-    /** Changes it, or lets the owner do that. A database is as usable without: what fails here is no reason not to start. Blocks. */
+    /** Changes the LC_CTYPE, or lets the owner do so. A failure does not prevent the start. Blocks. */
     static void renew(GenerationSpec spec, Path socket) {
         try (Connection connection = AgentSession.open(socket, spec.databaseName(), OPTIONS)) {
             connection.setAutoCommit(false);
             try (Statement statement = connection.createStatement()) {
-                statement.execute(script());
+                statement.execute(ClassPathText.read(DatabaseCtype.class, "ctype.sql"));
                 connection.commit();
                 boolean free = isFree(statement);
                 if (free) {
@@ -79,11 +77,11 @@ final class DatabaseCtype {
                 LOG.info(
                         free
                                 ? "the database's LC_CTYPE is C.UTF-8 now: database={}"
-                                : "the database's LC_CTYPE stays C until its owner renews it, for the sake of its indexes:"
-                                        + " database={}",
+                                : "the database's LC_CTYPE stays C, because indexes depend on it,"
+                                        + " until its owner renews it: database={}",
                         spec.databaseId());
             }
-        } catch (IOException | SQLException e) {
+        } catch (SQLException e) {
             LOG.warn(
                     "the database's LC_CTYPE stays C, its owner can renew it: database={} reason={}",
                     spec.databaseId(),
@@ -94,15 +92,6 @@ final class DatabaseCtype {
     private static boolean isFree(Statement statement) throws SQLException {
         try (ResultSet row = statement.executeQuery(IS_FREE)) {
             return row.next() && row.getBoolean(1);
-        }
-    }
-
-    private static String script() throws IOException {
-        try (InputStream in = DatabaseCtype.class.getResourceAsStream("ctype.sql")) {
-            if (in == null) {
-                throw new FileNotFoundException("not on the class path: resource=ctype.sql");
-            }
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 }

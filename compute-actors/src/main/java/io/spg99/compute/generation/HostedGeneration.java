@@ -50,7 +50,7 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
     private final TimerScheduler<Message> timers;
     private final ActorRef<GenerationCommand> generation;
 
-    /** The last thing that it says. */
+    /** The generation's final event. */
     private Optional<GenerationEvent.Ended> ended = Optional.empty();
 
     /** @param generation one that reports to the actor it is given */
@@ -123,7 +123,12 @@ final class HostedGeneration extends AbstractBehavior<HostedGeneration.Message> 
 
     private Behavior<Message> onOwnerGone() {
         if (ended.isEmpty()) {
-            getContext().getLog().info("generation {} ends: its owner is gone, or its owner's node: {}", number, owner);
+            getContext()
+                    .getLog()
+                    .info(
+                            "stopping generation {} because its Database actor, or that actor's node, is gone: {}",
+                            number,
+                            owner);
         }
         return Behaviors.stopped();
     }

@@ -26,7 +26,7 @@ final class AllDatabasesRoutes {
 
     private static final int SEARCH_LENGTH = 200;
 
-    /** Databases of one page that are asked how they are now; the others are shown as they last said. */
+    /** How many databases of a page are asked for their live state. The others show their last reported state. */
     private static final int ASKED = 100;
 
     private static final long ASK_LIMIT_MILLIS = 1000;
@@ -49,7 +49,8 @@ final class AllDatabasesRoutes {
         if (text.length() > SEARCH_LENGTH || text.indexOf(0) >= 0) {
             throw ApiError.badField(
                     "search",
-                    "query parameter \"search\" must be a part of a name, at most " + SEARCH_LENGTH + " characters");
+                    "query parameter \"search\" must be a part of a name, with at most " + SEARCH_LENGTH
+                            + " characters");
         }
         Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
         String sort = request.query("sort").orElse(Order.NAME.word());
@@ -68,8 +69,7 @@ final class AllDatabasesRoutes {
                                                 ", ",
                                                 Arrays.stream(Order.values())
                                                         .map(Order::word)
-                                                        .toList())
-                                        + ", or one of them after a minus")),
+                                                        .toList()) + ", with a leading minus for descending order")),
                 descending,
                 limit,
                 offset);
@@ -93,7 +93,7 @@ final class AllDatabasesRoutes {
                         .sum());
     }
 
-    /** One that runs says itself how many connections it has; one that sleeps is left alone. */
+    /** Asks running databases for their live connection count. Sleeping ones are not asked. */
     private CompletionStage<List<DatabaseView>> asTheyAre(List<DatabaseRow> rows) {
         List<CompletableFuture<DatabaseView>> views = new ArrayList<>();
         int asked = 0;

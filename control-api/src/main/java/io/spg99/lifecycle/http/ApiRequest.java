@@ -36,7 +36,7 @@ record ApiRequest(
         return caller.orElseThrow(() -> new IllegalStateException("route is open: it has no key"));
     }
 
-    /** With a browser's session, not with the key itself. */
+    /** Returns true if the request uses a browser session instead of the key itself. */
     boolean fromConsole() {
         return header("Authorization").isEmpty();
     }
@@ -49,7 +49,7 @@ record ApiRequest(
     String name(String part) {
         String name = path(part);
         if (!ObjectName.isValid(name)) {
-            throw ApiError.badField(part, "the name in the path breaks the rule: " + ObjectName.RULE);
+            throw ApiError.badField(part, "the name in the path is invalid: " + ObjectName.RULE);
         }
         return name;
     }

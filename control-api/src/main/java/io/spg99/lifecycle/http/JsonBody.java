@@ -29,7 +29,7 @@ final class JsonBody {
 
     private static final Pattern EMAIL = Pattern.compile("[^@\\s]+@[^@\\s]+");
 
-    /** For texts that people write for people. */
+    /** The maximum length of free text, such as the name of a key. */
     private static final int LABEL_LENGTH = 200;
 
     private final ObjectNode object;
@@ -47,7 +47,8 @@ final class JsonBody {
         object.fieldNames().forEachRemaining(field -> {
             if (!known.contains(field)) {
                 throw ApiError.badField(
-                        field, "unknown field \"" + shorten(field) + "\": known are " + String.join(", ", known));
+                        field,
+                        "unknown field \"" + shorten(field) + "\": valid fields are " + String.join(", ", known));
             }
         });
         return new JsonBody(object);
@@ -68,7 +69,7 @@ final class JsonBody {
         }
     }
 
-    /** What a client sent is repeated to it only in part. */
+    /** Shortens a client's text before an error message repeats it. */
     private static String shorten(String text) {
         return text.length() <= 40 ? text : text.substring(0, 40) + "…";
     }
@@ -86,7 +87,7 @@ final class JsonBody {
         });
     }
 
-    /** What people write for people: one line, not too long, not blank. */
+    /** Reads free text, which must be one short line that is not blank. */
     Optional<String> label(String field) {
         return text(field).map(text -> {
             if (text.isBlank() || text.length() > LABEL_LENGTH || text.chars().anyMatch(Character::isISOControl)) {
@@ -101,7 +102,8 @@ final class JsonBody {
     Optional<String> email(String field) {
         return label(field).map(text -> {
             if (!EMAIL.matcher(text).matches()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be an address like ada@example.com");
+                throw ApiError.badField(
+                        field, "field \"" + field + "\" must be an email address, such as ada@example.com");
             }
             return text;
         });
@@ -114,7 +116,7 @@ final class JsonBody {
 
     /** An array of such words; empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
-        String rule = "field \"" + field + "\" must be an array of words from " + String.join(", ", known);
+        String rule = "field \"" + field + "\" must be an array with values from " + String.join(", ", known);
         List<T> words = new ArrayList<>();
         node(field).ifPresent(array -> {
             if (!array.isArray()) {
@@ -147,7 +149,7 @@ final class JsonBody {
         return text(field).map(parsed(field, Times::parse, Times.RULE));
     }
 
-    /** Any text, for what is looked up and never shown. */
+    /** Reads any text. It is for values that are looked up and never shown. */
     Optional<String> secret(String field) {
         return text(field).filter(text -> !text.isEmpty());
     }
@@ -157,7 +159,7 @@ final class JsonBody {
         return node(field).filter(JsonNode::isTextual).map(JsonNode::textValue);
     }
 
-    /** All of it. May hold secrets: not for logs. */
+    /** Returns the whole body. It may contain secrets, so it must not be logged. */
     String text() {
         return object.toString();
     }
@@ -169,7 +171,7 @@ final class JsonBody {
     String name(String field) {
         String name = text(field).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" is missing"));
         if (!ObjectName.isValid(name)) {
-            throw ApiError.badField(field, "field \"" + field + "\" breaks the rule: " + ObjectName.RULE);
+            throw ApiError.badField(field, "field \"" + field + "\" is invalid: " + ObjectName.RULE);
         }
         return name;
     }
@@ -195,7 +197,7 @@ final class JsonBody {
     Optional<Duration> idleTimeout(String field) {
         return node(field)
                 .map(JsonNode::asText)
-                .map(parsed(field, IdleTimeout::parse, "breaks the rule: " + IdleTimeout.RULE));
+                .map(parsed(field, IdleTimeout::parse, "is invalid: " + IdleTimeout.RULE));
     }
 
     /** 0 or 1. */

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 public final class ScramClient {
 
     /**
-     * PostgreSQL's default is 4096, and owners of databases may choose it for their roles. Whoever logs in for others computes it for them:
-     * this many take some tens of milliseconds.
+     * PostgreSQL's default is 4096, and owners can choose another count for their roles. The platform computes the hash
+     * when it logs in for a user, and this many iterations take some tens of milliseconds.
      */
     private static final int MAX_ITERATIONS = 65_536;
 
@@ -49,8 +49,8 @@ public final class ScramClient {
         if (iterations > MAX_ITERATIONS) {
             throw new ScramException(
                     "28000",
-                    "the password of this role was made with scram_iterations = " + iterations + ": at most "
-                            + MAX_ITERATIONS + " are possible here");
+                    "the password of this role was hashed with scram_iterations = " + iterations + ", but at most "
+                            + MAX_ITERATIONS + " are supported here");
         }
         byte[] salted = Sha256.saltedPassword(password, Base64.getDecoder().decode(matcher.group("salt")), iterations);
         String withoutProof =

@@ -22,14 +22,14 @@ public final class ColdStarts {
 
     void record(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(METRIC)
-                .description("time from the wish for a writer to its being ready, by phase")
+                .description("time from a wake request until the writer is ready, by phase")
                 .tag("phase", phase)
                 .publishPercentileHistogram()
                 .register(meters)
                 .record(duration));
     }
 
-    /** One wake. Phases are those of the attempt that succeeded; {@code total} is from the wish on. */
+    /** One wake. The phases are those of the successful attempt, and {@code total} starts at the wake request. */
     static final class Wake {
         private final Clock clock;
         private final Instant wished;

@@ -53,7 +53,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         ALL
     }
 
-    /** From the Safekeeper: all timelines are open that it had before its start. What this store has is not known before. */
+    /** Sent by the Safekeeper when all its stored timelines are open. Only then is it known which ones it has. */
     public static final StoreMessage OPEN = Opened.ALL;
 
     private record StoresListed(Receptionist.Listing listing) implements StoreMessage.Private {}
@@ -65,7 +65,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
 
-    /** Longer than it takes from the promises for a writer to when it is followed: who wakes is not to be disturbed. */
+    /** Longer than the time from a writer's promises until it is followed, so that a wake is not disturbed. */
     private static final Duration QUIET = Duration.ofSeconds(3);
 
     /** Names take some 35 bytes each, a message at most 256 KiB. */
@@ -86,7 +86,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             ActorRef<SafekeeperCommand> safekeeper,
             Runnable caughtUp) {}
 
-    /** Who this store is, for any thread. */
+    /** The identity of this data directory. Thread-safe. */
     public static final class SeatOf {
         private final MemberIdClaim claim;
 
@@ -99,7 +99,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             return claim.name();
         }
 
-        /** The stores that have the seats. */
+        /** Returns the data directories that hold the Safekeeper IDs. */
         public List<SafekeeperId> stores() {
             return claim.seats().names();
         }
@@ -119,11 +119,11 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     /** For the thread of {@link Refill}. */
     private volatile Map<SafekeeperId, ActorRef<StoreMessage>> others = Map.of();
 
-    private Standing standing = new Standing.Waiting("is starting");
+    private Standing standing = new Standing.Waiting("it is starting");
     private boolean listed;
     private boolean open;
 
-    /** From when it has its seat until it follows the writers that the others do. */
+    /** Present from the time it holds its ID until it follows the same writers as the others. */
     private Optional<CatchingUp> catchingUp = Optional.empty();
 
     /** To be answered once all timelines are open. */
@@ -132,10 +132,10 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     private Optional<Refill.Progress> progress = Optional.empty();
 
     /**
-     * Reads, or makes, what says who this store is. Blocks.
+     * Reads or creates the identity of this data directory. Blocks.
      *
-     * @param used   it has timelines
-     * @param atOnce takes the seat of a store that is gone even while another one is being filled
+     * @param used true if it has timelines
+     * @param atOnce replace a lost Safekeeper even while another one is still copying timelines
      */
     public static SeatOf open(Path directory, SafekeeperId seat, boolean used, boolean atOnce) throws IOException {
         return new SeatOf(MemberIdClaim.open(directory, seat, used, atOnce, System.nanoTime()));
@@ -213,13 +213,13 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         }
     }
 
-    /** Only a tick asks for the next: if greetings did, frequent ones would put it off for ever. */
+    /** Only a tick schedules the next one. If greetings did, frequent ones would postpone it forever. */
     private void lookLater() {
         boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
         timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
     }
 
-    // Who has the seat
+    // Membership
 
     private void greet() {
         stores.stream()
@@ -253,7 +253,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         } catch (IOException e) {
             getContext()
                     .getLog()
-                    .error("safekeeper={} cannot write down who has the seats: {}", claim.seat(), e.getMessage());
+                    .error("safekeeper={} cannot save the Safekeeper membership: {}", claim.seat(), e.getMessage());
         }
     }
 
@@ -266,7 +266,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 greet();
             }
         } catch (IOException e) {
-            next = new Standing.Waiting("cannot write down who it is: " + e.getMessage());
+            next = new Standing.Waiting("cannot save its identity: " + e.getMessage());
         }
         Map<SafekeeperId, ActorRef<StoreMessage>> there = new HashMap<>();
         claim.seats().holders().stream()
@@ -282,7 +282,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         standing = next;
         switch (next) {
             case Standing.Seated seated -> {
-                getContext().getLog().info("safekeeper={} has its seat as {}", claim.seat(), seated.name());
+                getContext().getLog().info("safekeeper={} is a member as {}", claim.seat(), seated.name());
                 if (!listed) {
                     listed = true;
                     catchingUp = Optional.of(new CatchingUp(System.nanoTime()));
@@ -296,8 +296,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 getContext()
                         .getLog()
                         .warn(
-                                "safekeeper={} was replaced by {}: this store has no vote any more and serves nobody. Its directory can"
-                                        + " be deleted, or used again when it is empty",
+                                "safekeeper={} was replaced by {}: it no longer votes or serves WAL."
+                                        + " Delete its directory, or empty it to use it again",
                                 claim.seat(),
                                 replaced.by());
                 getContext()
@@ -346,7 +346,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             getContext()
                     .getLog()
                     .warn(
-                            "safekeeper={} has not caught up with the others, and is called ready all the same: writers={} limit={}",
+                            "safekeeper={} did not catch up with the others in time,"
+                                    + " and reports ready anyway: writers={} limit={}",
                             claim.seat(),
                             writers,
                             CatchingUp.LIMIT);
@@ -361,7 +362,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         return (int) home.served().values().stream().filter(which).count();
     }
 
-    // What it has
+    // Timelines
 
     /** For any thread. */
     private boolean votes(TimelineId timeline) {
@@ -373,7 +374,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private void onAsk(StoreMessage.Ask ask) {
         if (!open) {
-            // Who asks would take a part for the whole.
+            // The sender would take an incomplete list for the whole.
             if (early.size() < MOST_EARLY) {
                 early.add(ask);
             }
@@ -413,13 +414,15 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         if (made.lacking() == 0 && !claim.isWhole()) {
             try {
                 claim.setWhole();
-                getContext().getLog().info("safekeeper={} has everything: timelines={}", claim.seat(), made.known());
+                getContext()
+                        .getLog()
+                        .info("safekeeper={} has copied all timelines: timelines={}", claim.seat(), made.known());
                 greet();
             } catch (IOException e) {
                 getContext()
                         .getLog()
                         .warn(
-                                "safekeeper={} cannot write down that it has everything: {}",
+                                "safekeeper={} cannot record that it has copied all timelines: {}",
                                 claim.seat(),
                                 e.getMessage());
             }

@@ -96,7 +96,8 @@ final class RemoteBench extends Benchmark {
             paramLabel = "MINUTES",
             description =
                     "Instead of the rows, run TPC-B for this long (default: ${FALLBACK-VALUE}) in the first of the"
-                            + " states, on a database four times the compute's cache limit, and print the snapshot lag.")
+                            + " states, on a database four times the compute's cache limit, and print the"
+ + " snapshot lag.")
     private @Nullable Double tpcbMinutes;
 
     /** By {@link RemoteState#platform}. */

@@ -24,9 +24,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * A platform of eight machines: {@link #CONTROLS three} with control and compute, three with a Safekeeper and a Pageserver, and
- * two Gateways. The first makes the platform, the others join with tokens. Their object storage is a MinIO server on a ninth one, or a
- * directory where that program is not installed. Others lie idle until they {@linkplain #replace replace} one.
+ * A platform of eight machines: {@link #CONTROLS three} with control and compute, three with a Safekeeper and a
+ * Pageserver, and two Gateways. The first makes the platform, the others join with tokens. Their object storage is a
+ * MinIO server on a ninth one, or a directory where that program is not installed. Others lie idle until they
+ * {@linkplain #replace replace} one.
  */
 public final class MachineCluster implements AutoCloseable {
 

@@ -360,8 +360,8 @@ class ClusterIT {
                 });
     }
 
-    private static long pageReads(ClusterNodeProcess compute, String... labels) throws IOException {
-        return (long) compute.metrics().sum("spg99_page_reads_seconds_count", labels);
+    private static long pageReads(ClusterNodeProcess compute, String label) throws IOException {
+        return (long) compute.metrics().sum("spg99_page_reads_seconds_count", label);
     }
 
     @Test

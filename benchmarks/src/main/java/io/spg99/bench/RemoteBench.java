@@ -96,7 +96,8 @@ final class RemoteBench extends Benchmark {
             paramLabel = "MINUTES",
             description =
                     "Instead of the rows, run TPC-B for this long (default: ${FALLBACK-VALUE}) in the first of the"
-                            + " states, on a database four times the compute's cache limit, and print the snapshot lag.")
+                            + " states, on a database four times the compute's cache limit, and print the"
+ + " snapshot lag.")
     private @Nullable Double tpcbMinutes;
 
     /** By {@link RemoteState#platform}. */
@@ -164,7 +165,7 @@ final class RemoteBench extends Benchmark {
         int limit = Math.max(1, megabytes() / CACHES_PER_DATABASE);
         prepare(directory, bucket, List.of(state), List.of("-Dspg99.compute.profiles.L1.cache-limit=" + limit + "MiB"));
         if (state == RemoteState.EMPTY) {
-            database(state).emptyPageCache();
+            database(state).dev().deletePageCache();
         }
         System.out.printf("TPC-B for %d s, %s, the compute caches %d MB%n", length.toSeconds(), state.label, limit);
         RemoteWrites.measure(database(state), length);

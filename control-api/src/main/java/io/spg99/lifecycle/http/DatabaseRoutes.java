@@ -221,24 +221,26 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Found found) {
-        return update(found.id(), view -> {
-                    SettingsTag.check(request, view);
-                    Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
-                    return databases.change(found.id(), tunables(request.body(), sized.tunables()), sized.size());
-                })
-                .thenCompose(reply -> answer(StatusCodes.OK, reply));
+        return update(found.id(), StatusCodes.OK, view -> {
+            SettingsTag.check(request, view);
+            Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
+            return databases.change(found.id(), tunables(request.body(), sized.tunables()), sized.size());
+        });
     }
 
     /** Runs the changes of one database one after the other, each on the settings that the last one left. */
-    private CompletionStage<DatabaseReply> update(
-            String databaseId, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
+    private CompletionStage<HttpResponse> update(
+            String databaseId, StatusCode good, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
         return changes.submit(
                 databaseId,
                 () -> databases
                         .describe(databaseId)
                         .thenCompose(reply -> reply instanceof DatabaseReply.Described described
                                 ? change.apply(described.view())
-                                : CompletableFuture.completedStage(reply)));
+                                        .thenCompose(changed -> answer(good, changed)
+                                                .thenApply(response ->
+                                                        SettingChanges.attach(response, described.view(), changed)))
+                                : answer(good, reply)));
     }
 
     /** Creates it, or gives it the settings that are named: who repeats this changes nothing the second time. */
@@ -296,7 +298,9 @@ final class DatabaseRoutes {
         Profile profile = request.body()
                 .profile("profile")
                 .orElseThrow(() -> ApiError.badField("profile", "field \"profile\" is missing"));
-        return act(request, "scaling a database", databaseId -> update(databaseId, view -> scale(view, profile)));
+        requireActions("scaling a database");
+        return find(request)
+                .thenCompose(found -> update(found.id(), StatusCodes.ACCEPTED, view -> scale(view, profile)));
     }
 
     /** The limits that follow the size move first, so that the autoscaler does not undo the new size. */
@@ -315,12 +319,16 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> act(
             ApiRequest request, String what, Function<String, CompletionStage<DatabaseReply>> action) {
-        if (!settings.lifecycleActions()) {
-            throw ApiError.operationDisabled(what);
-        }
+        requireActions(what);
         return find(request)
                 .thenCompose(found -> action.apply(found.id()))
                 .thenCompose(reply -> answer(StatusCodes.ACCEPTED, reply));
+    }
+
+    private void requireActions(String what) {
+        if (!settings.lifecycleActions()) {
+            throw ApiError.operationDisabled(what);
+        }
     }
 
     private CompletionStage<Found> find(ApiRequest request) {

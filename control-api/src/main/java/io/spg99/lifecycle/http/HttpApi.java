@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.CatalogLimit;
 import io.spg99.lifecycle.catalog.CatalogUnavailable;
@@ -70,7 +71,7 @@ public final class HttpApi {
     }
 
     /** Those that {@code openapi.json} describes. */
-    static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
+    static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql, Config config) {
         EventStreams streams = new EventStreams(services.catalog());
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services.gatewayCa()).routes(),
@@ -92,7 +93,9 @@ public final class HttpApi {
                                         services.nodes())
                                 .routes(),
                         new QueryRoutes(services).routes(),
-                        sql.routes())
+                        new ProfileRoutes(config).routes(),
+                        sql.routes(),
+                        sql.csvRoutes())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -110,7 +113,9 @@ public final class HttpApi {
     private static HttpApi of(ActorSystem<?> system, ApiSettings settings, ApiServices services) {
         SqlRoutes sql = SqlRoutes.with(system, services);
         List<Route> routes = Stream.of(
-                        routes(services, settings, sql), sql.doors(), new ConsoleRoutes(services).routes())
+                        routes(services, settings, sql, system.settings().config()),
+                        sql.doors(),
+                        new ConsoleRoutes(services).routes())
                 .flatMap(List::stream)
                 .toList();
         return new HttpApi(system, settings, routes, new CatalogRequestServices(services.catalog()));

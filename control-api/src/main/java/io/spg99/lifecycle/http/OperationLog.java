@@ -62,7 +62,8 @@ final class OperationLog {
                                 .or(() -> Optional.ofNullable(request.path().get("key")))
                                 .or(() -> sent),
                 request.key().name(),
-                request.fromConsole() ? "console" : "api");
+                request.fromConsole() ? "console" : "api",
+                SettingChanges.of(response));
         events.add(operation).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn("operation not among the events: operation={} reason={}", name, failure.toString());

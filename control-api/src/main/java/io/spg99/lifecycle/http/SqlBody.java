@@ -76,6 +76,10 @@ final class SqlBody {
         return SqlWork.transaction(begin(), statements, header(RAW_TEXT), header(ARRAY_MODE));
     }
 
+    SqlStatement statement() {
+        return statement(body);
+    }
+
     /** Several statements in one text, for who reads the results one after the other; empty if it is not asked for that. */
     Optional<SqlWork> script() {
         JsonNode script = body.path(SCRIPT);

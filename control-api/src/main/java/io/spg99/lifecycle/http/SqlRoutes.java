@@ -95,6 +95,11 @@ final class SqlRoutes {
                         .raw());
     }
 
+    /** Export and import, which share the login and the limits of these. */
+    List<Route> csvRoutes() {
+        return new CsvRoutes(services, this, materializer).routes();
+    }
+
     /** What browsers and WebSockets need beside these. */
     List<Route> doors() {
         return List.of(
@@ -128,6 +133,12 @@ final class SqlRoutes {
     }
 
     private CompletionStage<HttpResponse> runAsTenant(ApiRequest request) {
+        return tenantLogin(request)
+                .thenCompose(login -> run(request, login, body -> body.script().orElseGet(body::work)));
+    }
+
+    /** The login of the tenant that the path names. If there is none, the request's body is discarded. */
+    CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
                 .thenApply(found -> found.map(credentials -> new SqlLogin(
@@ -137,19 +148,28 @@ final class SqlRoutes {
                                 Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
                         .orElseThrow(() ->
                                 ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are")))
-                .exceptionallyCompose(failure -> refuse(request, failure))
-                .thenCompose(login -> run(request, login, body -> body.script().orElseGet(body::work)));
+                .exceptionallyCompose(failure -> refuse(request, failure));
     }
 
-    private CompletionStage<HttpResponse> run(ApiRequest request, SqlLogin login, Function<SqlBody, SqlWork> reader) {
-        HttpRequest http = request.http();
-        SqlSettings settings = runner.settings();
-        Duration longest = settings.timeLimit().plus(LATER);
+    SqlRunner runner() {
+        return runner;
+    }
+
+    /** Gives the request the time limit of SQL instead of the API's, and returns how long its answer can take. */
+    Duration extendTimeout(HttpRequest http) {
+        Duration longest = runner.settings().timeLimit().plus(LATER);
         http.getHeader(TimeoutAccess.class)
                 .ifPresent(header -> header.timeoutAccess()
                         .update(
                                 DurationConverters.toScala(longest),
                                 late -> Responses.outcomeUnknown("the request was not answered in time")));
+        return longest;
+    }
+
+    private CompletionStage<HttpResponse> run(ApiRequest request, SqlLogin login, Function<SqlBody, SqlWork> reader) {
+        HttpRequest http = request.http();
+        SqlSettings settings = runner.settings();
+        Duration longest = extendTimeout(http);
         SqlIdempotency idempotency = new SqlIdempotency(catalog.answers(), request);
         // One that does not say how long it is may be as long as any.
         long bytes = http.entity().getContentLengthOption().orElse(settings.maxRequestBytes());
@@ -179,7 +199,7 @@ final class SqlRoutes {
     }
 
     /** For a request whose body has not been read. */
-    private <T> CompletionStage<T> refuse(ApiRequest request, Throwable failure) {
+    <T> CompletionStage<T> refuse(ApiRequest request, Throwable failure) {
         return HttpApi.discard(request.http(), materializer)
                 .thenCompose(done -> CompletableFuture.failedStage(failure));
     }

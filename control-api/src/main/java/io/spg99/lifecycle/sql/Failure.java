@@ -62,7 +62,7 @@ record Failure(Map<String, String> error, Optional<SqlOutcome> refusal) {
         return new Failure(SqlErrors.json(report, offset), Optional.empty());
     }
 
-    private static Failure own(String sqlState, String message, String hint) {
+    static Failure own(String sqlState, String message, String hint) {
         return of(new Report(true, Map.of('V', "ERROR", 'C', sqlState, 'M', message, 'H', hint)), 0);
     }
 

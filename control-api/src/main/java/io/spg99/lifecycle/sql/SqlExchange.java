@@ -29,6 +29,7 @@ final class SqlExchange {
     private final SqlEgress egress;
     private final ClientLogin login;
     private final SqlRun run;
+    private final Transfer transfer;
     private final BackendMessages messages = new BackendMessages(Integer.MAX_VALUE - 1);
     private final CompletableFuture<SqlOutcome> outcome = new CompletableFuture<>();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
@@ -37,6 +38,11 @@ final class SqlExchange {
     private Optional<BackendMessage.Key> key = Optional.empty();
 
     SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
+        this(request, settings, slot, Transfer.NONE);
+    }
+
+    SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot, Transfer transfer) {
+        this.transfer = transfer;
         this.egress = request.egress();
         this.as = egress.announceIn(request.as());
         this.login = new ClientLogin(as.password());
@@ -126,7 +132,9 @@ final class SqlExchange {
         if (message instanceof BackendMessage.Key told) {
             key = Optional.of(told);
         } else if (loggedIn) {
-            run.hear(message, out);
+            if (!transfer.takes(message)) {
+                run.hear(message, out);
+            }
         } else {
             switch (login.hear(message)) {
                 case ClientLogin.Say say -> out.writeBytes(say.message().toArray());

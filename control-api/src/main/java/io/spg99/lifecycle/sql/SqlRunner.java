@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
@@ -31,6 +33,9 @@ public final class SqlRunner {
 
     /** A cancel request is repeated, because PostgreSQL ignores one that arrives between two statements. */
     private static final Duration CANCEL_INTERVAL = Duration.ofSeconds(1);
+
+    /** What the buffers of a streamed export or import hold at most. */
+    private static final long STREAM_BYTES = 2L << 20;
 
     private final ActorSystem<?> system;
     private final Materializer materializer;
@@ -71,15 +76,56 @@ public final class SqlRunner {
             long requestBytes,
             Supplier<CompletionStage<SqlRequest>> reader,
             CompletionStage<?> abandoned) {
-        CompletableFuture<SqlOutcome> refused = new CompletableFuture<>();
-        Optional<SqlSlots.Slot> taken = slots.take(user, refused::complete);
+        return admit(
+                user,
+                requestBytes,
+                reader,
+                refusal -> refusal,
+                (request, slot) ->
+                        start(request, slot, Transfer.NONE, abandoned).outcome());
+    }
+
+    /** As {@link #run}, for a request with the work of {@link CsvExport#work}. */
+    public CompletionStage<CsvExport.Answer> export(
+            String user,
+            long requestBytes,
+            Supplier<CompletionStage<SqlRequest>> reader,
+            CompletionStage<?> abandoned) {
+        return admit(user, requestBytes + STREAM_BYTES, reader, CsvExport.NotBegun::new, (request, slot) -> {
+            CsvExport export = new CsvExport(materializer);
+            return export.answer(start(request, slot, export, abandoned).outcome());
+        });
+    }
+
+    /** A request with the work of {@link CsvImport#work}, and its file, header included. */
+    public record Upload(SqlRequest request, Source<ByteString, ?> file) {}
+
+    /** As {@link #run}. If {@code reader} succeeds, its file is read to the end. */
+    public CompletionStage<SqlOutcome> load(
+            String user, Supplier<CompletionStage<Upload>> reader, CompletionStage<?> abandoned) {
+        return admit(user, STREAM_BYTES, reader, refusal -> refusal, (upload, slot) -> {
+            CsvImport load = new CsvImport(upload.file());
+            SqlExchange exchange = start(upload.request(), slot, load, abandoned);
+            return load.feed(exchange.outcome(), exchange::stop, materializer);
+        });
+    }
+
+    /** @param begin must see to it that the slot is closed */
+    private <R, T> CompletionStage<T> admit(
+            String user,
+            long requestBytes,
+            Supplier<CompletionStage<R>> reader,
+            Function<SqlOutcome, T> refuse,
+            BiFunction<R, SqlSlots.Slot, CompletionStage<T>> begin) {
+        CompletableFuture<T> refused = new CompletableFuture<>();
+        Optional<SqlSlots.Slot> taken = slots.take(user, why -> refused.complete(refuse.apply(why)));
         if (taken.isEmpty()) {
             return refused;
         }
         SqlSlots.Slot slot = taken.get();
         if (!slot.hold(requestBytes)) {
             slot.close();
-            return CompletableFuture.completedStage(SqlOutcome.Limited.NO_MEMORY);
+            return CompletableFuture.completedStage(refuse.apply(SqlOutcome.Limited.NO_MEMORY));
         }
         return read(reader)
                 .whenComplete((request, failure) -> {
@@ -87,10 +133,10 @@ public final class SqlRunner {
                         slot.close();
                     }
                 })
-                .thenCompose(request -> run(request, slot, abandoned));
+                .thenCompose(request -> begin.apply(request, slot));
     }
 
-    private static CompletionStage<SqlRequest> read(Supplier<CompletionStage<SqlRequest>> reader) {
+    private static <R> CompletionStage<R> read(Supplier<CompletionStage<R>> reader) {
         try {
             return reader.get();
         } catch (RuntimeException e) {
@@ -98,9 +144,9 @@ public final class SqlRunner {
         }
     }
 
-    private CompletionStage<SqlOutcome> run(SqlRequest request, SqlSlots.Slot slot, CompletionStage<?> abandoned) {
-        SqlExchange exchange = new SqlExchange(request, settings, slot);
-        Pair<UniqueKillSwitch, CompletionStage<Done>> running = connect(exchange);
+    private SqlExchange start(SqlRequest request, SqlSlots.Slot slot, Transfer transfer, CompletionStage<?> abandoned) {
+        SqlExchange exchange = new SqlExchange(request, settings, slot, transfer);
+        Pair<UniqueKillSwitch, CompletionStage<Done>> running = connect(exchange, transfer);
         exchange.stopped().thenRunAsync(() -> cancel(exchange, running), system.executionContext());
         Cancellable limit = system.scheduler()
                 .scheduleOnce(
@@ -113,16 +159,17 @@ public final class SqlRunner {
             exchange.lost(failure);
             slot.close();
         });
-        return exchange.outcome();
+        return exchange;
     }
 
-    private Pair<UniqueKillSwitch, CompletionStage<Done>> connect(SqlExchange exchange) {
+    private Pair<UniqueKillSwitch, CompletionStage<Done>> connect(SqlExchange exchange, Transfer transfer) {
         Flow<ByteString, ByteString, Pair<UniqueKillSwitch, CompletionStage<Done>>> conversation = Flow.of(
                         ByteString.class)
                 .viaMat(KillSwitches.single(), Keep.right())
                 .watchTermination(Pair::create)
                 .map(exchange::hear)
                 .takeWhile(said -> !exchange.isOver(), true)
+                .via(transfer.stage())
                 .filter(said -> !said.isEmpty())
                 // So that it goes on listening while the other side is slow to take what was said: both would wait for
                 // ever.

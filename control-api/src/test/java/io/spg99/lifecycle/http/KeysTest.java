@@ -48,7 +48,10 @@ class KeysTest {
     /** But for the one that lets a key be used in a browser, which gives it no more than it has. */
     private static List<Route> routes() {
         return HttpApi.routes(
-                        SERVICES, TestApi.SETTINGS, SqlRoutes.with(API.kit().system(), SERVICES))
+                        SERVICES,
+                        TestApi.SETTINGS,
+                        SqlRoutes.with(API.kit().system(), SERVICES),
+                        API.kit().system().settings().config())
                 .stream()
                 .filter(route -> route.access() != Route.Access.OPEN)
                 .filter(route -> !route.pattern().endsWith("/login-link"))

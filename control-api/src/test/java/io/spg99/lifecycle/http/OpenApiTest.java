@@ -68,7 +68,10 @@ class OpenApiTest {
         SqlRoutes sql = SqlRoutes.with(kit.system(), services);
         kit.shutdownTestKit();
         for (Route route : HttpApi.routes(
-                services, new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), Duration.ofSeconds(10)), sql)) {
+                services,
+                new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), Duration.ofSeconds(10)),
+                sql,
+                kit.system().settings().config())) {
             Set<String> body = new TreeSet<>(route.body().orElse(List.of()));
             served.put(
                     route.method().value() + " " + route.pattern(),
@@ -151,7 +154,7 @@ class OpenApiTest {
             words = new String(file.readAllBytes(), StandardCharsets.UTF_8);
         }
         // Those of statements are not logged, nor is who joins with a token instead of a key.
-        Set<String> unlogged = Set.of("runSql", "runSqlAsUser", "joinNode");
+        Set<String> unlogged = Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode");
         DOCUMENT.get("paths")
                 .forEach(path -> path.properties().stream()
                         .filter(operation -> !operation.getKey().equals("get"))

@@ -1,8 +1,10 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -14,6 +16,7 @@ import java.util.Optional;
  * @param name      of the database or whatever else it was done to
  * @param by        name of the API key
  * @param via       {@code console} or {@code api}
+ * @param changes   the settings of a database that it changed
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record Operation(
@@ -23,7 +26,27 @@ public record Operation(
         Optional<String> tenant,
         Optional<String> name,
         String by,
-        String via) {
+        String via,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Change> changes) {
 
     public static final String KIND = "operation";
+
+    /** @param setting its field in the API, like {@code idle_timeout} */
+    public record Change(String setting, String from, String to) {}
+
+    public Operation {
+        changes = List.copyOf(changes);
+    }
+
+    /** An operation that changed no setting. */
+    public Operation(
+            Instant at,
+            String kind,
+            String operation,
+            Optional<String> tenant,
+            Optional<String> name,
+            String by,
+            String via) {
+        this(at, kind, operation, tenant, name, by, via, List.of());
+    }
 }

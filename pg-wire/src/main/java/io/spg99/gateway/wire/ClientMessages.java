@@ -138,6 +138,14 @@ public final class ClientMessages {
         ServerMessages.end(out, start);
     }
 
+    public static void copyData(ByteBuf out, byte[] data) {
+        out.writeByte(Protocol.COPY_DATA).writeInt(Integer.BYTES + data.length).writeBytes(data);
+    }
+
+    public static void copyDone(ByteBuf out) {
+        out.writeByte(Protocol.COPY_DONE).writeInt(Integer.BYTES);
+    }
+
     public static void sync(ByteBuf out) {
         ServerMessages.end(out, ServerMessages.begin(out, Protocol.SYNC));
     }

@@ -1,0 +1,38 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import com.typesafe.config.Config;
+import io.spg99.lifecycle.model.Profile;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** The CPU and memory of L1 to L5, which an operator can change in the settings. */
+final class ProfileRoutes {
+
+    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    record Size(String name, double cpus, long memoryBytes) {}
+
+    private final List<Size> sizes;
+
+    ProfileRoutes(Config config) {
+        this.sizes = Arrays.stream(Profile.values())
+                .map(profile -> io.spg99.compute.generation.Profile.named(profile.name(), config))
+                .map(profile -> new Size(profile.name(), profile.cpus(), (long) profile.memoryMb() << 20))
+                .toList();
+    }
+
+    List<Route> routes() {
+        return List.of(Route.of(HttpMethods.GET, "/v2/profiles", this::list));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", sizes)));
+    }
+}

@@ -1,0 +1,49 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Operation.Change;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/** The settings that a request has changed. They reach {@link OperationLog} as an attribute of the response. */
+record SettingChanges(List<Change> changes) {
+
+    private static final AttributeKey<SettingChanges> KEY = AttributeKey.create("changes", SettingChanges.class);
+
+    static HttpResponse attach(HttpResponse response, DatabaseView before, DatabaseReply reply) {
+        return reply instanceof DatabaseReply.Accepted accepted
+                ? response.addAttribute(KEY, between(before, accepted.view()))
+                : response;
+    }
+
+    static List<Change> of(HttpResponse response) {
+        return response.getAttribute(KEY).map(SettingChanges::changes).orElse(List.of());
+    }
+
+    private static SettingChanges between(DatabaseView before, DatabaseView after) {
+        return new SettingChanges(Stream.of(
+                        new Change(
+                                "size",
+                                before.targetProfile().name(),
+                                after.targetProfile().name()),
+                        new Change("idle_timeout", before.idleTimeout(), after.idleTimeout()),
+                        new Change("autoscale", String.valueOf(before.autoscale()), String.valueOf(after.autoscale())),
+                        new Change(
+                                "min_profile",
+                                before.minProfile().name(),
+                                after.minProfile().name()),
+                        new Change(
+                                "max_profile",
+                                before.maxProfile().name(),
+                                after.maxProfile().name()),
+                        new Change(
+                                "pool_mode",
+                                before.poolMode().word(),
+                                after.poolMode().word()))
+                .filter(change -> !change.from().equals(change.to()))
+                .toList());
+    }
+}

@@ -2,13 +2,12 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf, post, put, remove } from './api.js';
+import { PROFILES, profileText } from './profiles.js';
 import { holder, may } from './rights.js';
 import { ask, askByName, attempt, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
-
-export const PROFILES = ['L1', 'L2', 'L3', 'L4', 'L5'];
 
 /** As the API has it; told before anything is sent. */
 export const NAME = '[A-Za-z_][A-Za-z0-9_$]{0,62}';
@@ -46,7 +45,7 @@ export function stop(database) {
 export function scale(database, profile) {
   return attempt(async () => {
     await post(`${pathOf(database)}/scale`, { profile });
-    say(t('scaling', { name: database.name, profile }));
+    say(t('scaling', { name: database.name, profile: profileText(profile) }));
   });
 }
 
@@ -86,7 +85,7 @@ export async function askToCreate() {
         >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
         <small>${t('name_rule')}</small></label
       >
-      <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option>${profile}</option>`)}</select></label>`,
+      <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>`,
     work: async (form) => {
       const tenant = String(form.get('tenant'));
       const name = String(form.get('name'));

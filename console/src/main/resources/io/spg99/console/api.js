@@ -37,7 +37,7 @@ async function send(method, path, body, headers, signal) {
     response = await fetch(path, {
       method,
       headers: { ...(body === undefined ? {} : { 'Content-Type': 'application/json' }), ...headers },
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body: body === undefined || body instanceof Blob ? body : JSON.stringify(body),
       signal,
     });
   } catch {
@@ -73,10 +73,22 @@ export async function getTagged(path) {
 /**
  * @param {string} path
  * @param {unknown} [body]
+ * @param {Record<string, string>} [headers]
+ * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
-export async function post(path, body) {
-  return (await send('POST', path, body ?? {})).json();
+export async function post(path, body, headers, signal) {
+  return (await send('POST', path, body ?? {}, headers, signal)).json();
+}
+
+/**
+ * @param {string} path
+ * @param {unknown} body
+ * @param {AbortSignal} signal
+ * @returns {Promise<ReadableStream<Uint8Array>>} the response's body, as it arrives
+ */
+export async function postForStream(path, body, signal) {
+  return (await send('POST', path, body, undefined, signal)).body ?? new Blob().stream();
 }
 
 /**
@@ -112,7 +124,7 @@ export async function remove(path) {
  */
 export async function runSql(path, body, signal) {
   try {
-    return await (await send('POST', path, body, undefined, signal)).json();
+    return await post(path, body, undefined, signal);
   } catch (error) {
     if (error instanceof ApiError && error.body.code) {
       return error.body;

@@ -10,7 +10,8 @@ import { KeysPage } from './keys.js';
 import { LaterPage } from './later.js';
 import * as live from './live.js';
 import { loginView } from './login.js';
-import { holder, setHolder } from './rights.js';
+import { loadProfiles } from './profiles.js';
+import { forgetSession, holder, setHolder } from './rights.js';
 import { TenantsPage } from './tenants.js';
 import { attempt, messagesView, onUpdate, update } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
@@ -58,7 +59,7 @@ function pageFor() {
     case 'activity':
       return new ActivityPage();
     default:
-      return tenant && name ? new DatabasePage(tenant, name, part) : new DatabasesPage(query);
+      return tenant && name ? new DatabasePage(tenant, name, part, query) : new DatabasesPage(query);
   }
 }
 
@@ -92,6 +93,7 @@ async function begin() {
     loginProblem = '';
     session = 'in';
     live.start();
+    loadProfiles();
     openPage();
   } catch {
     session = 'out';
@@ -115,6 +117,7 @@ function leave() {
   live.stop();
   page?.close();
   page = undefined;
+  forgetSession();
   session = 'out';
   update();
 }

@@ -6,9 +6,10 @@
 export const CA_FILE = 'spg99-ca.crt';
 
 /** @param {Access} access */
-function libpq({ user, password, host, port, database, verified }) {
+export function libpq({ user, password, host, port, database, verified }) {
   const tls = verified ? `sslmode=verify-full&sslrootcert=${CA_FILE}` : 'sslmode=require';
-  return `postgres://${user}:${password}@${host}:${port}/${database}?${tls}`;
+  const escaped = (/** @type {string} */ text) => encodeURIComponent(text).replaceAll("'", '%27');
+  return `postgres://${escaped(user)}:${escaped(password)}@${host}:${port}/${database}?${tls}`;
 }
 
 /** @param {Access} access */

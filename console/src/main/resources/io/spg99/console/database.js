@@ -2,14 +2,15 @@
 
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
-import { askToDelete, canStop, canWake, PROFILES, scale, stop, wake } from './actions.js';
+import { askToDelete, canStop, canWake, scale, stop, wake } from './actions.js';
 import { ApiError, get, getTagged, patch, pathOf } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { ago, count, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
-import { LaterPage } from './later.js';
+import { LaterPage, withDataStyle } from './later.js';
 import * as live from './live.js';
 import { LogsPage } from './logs.js';
+import { PROFILES, profileSize, profileText } from './profiles.js';
 import { QueriesPage } from './queries.js';
 import { may } from './rights.js';
 import { attempt, copyButton, emptyView, failedView, loadingView, say, stateView, update } from './ui.js';
@@ -27,14 +28,31 @@ const CALM_MS = 30_000;
 /**
  * What a database has beside its overview: pages within this one, by the last part of the address. A tab's text is the word of the same name.
  *
- * @type {Record<string, (tenant: string, name: string) => import('./types.js').Page>}
+ * @type {Record<string, (tenant: string, name: string, query: URLSearchParams) => import('./types.js').Page>}
  */
 const PARTS = {
+  tables: (tenant, name, query) => asOwner(import('./tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
+  sql: (tenant, name) => asOwner(import('./sql.js'), ({ sqlPageOf }) => sqlPageOf(tenant, name)),
+  roles: (tenant, name) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
+  extensions: (tenant, name) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
   metrics: (tenant, name) => new LaterPage(async () => new (await import('./metrics.js')).MetricsPart(tenant, name)),
   queries: (tenant, name) => new QueriesPage(tenant, name),
   logs: (tenant, name) => new LogsPage(tenant, name),
-  sql: (tenant, name) => new LaterPage(async () => new (await import('./sql.js')).SqlPage(tenant, name)),
 };
+
+/**
+ * A tab that runs SQL as the database's owner, which only a key that may see the owner's password can do.
+ *
+ * @template T
+ * @param {Promise<T>} module
+ * @param {(module: T) => import('./types.js').Page} create
+ * @returns {import('./types.js').Page}
+ */
+function asOwner(module, create) {
+  return may('can_create_db')
+    ? new LaterPage(async () => create(await withDataStyle(module)))
+    : { open() {}, close() {}, view: () => html`<section class="card"><p>${t('no_sql')}</p></section>` };
+}
 
 /** The database that was shown last: going to another of its tabs shows it at once. @type {{database: Database, tag: string} | undefined} */
 let last;
@@ -50,13 +68,14 @@ export class DatabasePage {
    * @param {string} tenant
    * @param {string} name
    * @param {string} [part] one of {@link PARTS}; without one, the overview
+   * @param {URLSearchParams} [query] for that part
    */
-  constructor(tenant, name, part = '') {
+  constructor(tenant, name, part = '', query = new URLSearchParams()) {
     this.path = pathOf({ tenant, name });
     this.tenant = tenant;
     this.name = name;
     this.partName = Object.hasOwn(PARTS, part) ? part : '';
-    this.part = this.partName ? PARTS[part](tenant, name) : undefined;
+    this.part = this.partName ? PARTS[part](tenant, name, query) : undefined;
     const known = last?.database.tenant === tenant && last.database.name === name ? last : undefined;
     /** @type {Database | undefined} */
     this.database = known?.database;
@@ -219,7 +238,7 @@ export class DatabasePage {
       ${this.phasesView(database)}
       ${database.last_error && database.state === 'error' ? html`<p class="problem">${database.last_error}</p>` : nothing}
       <dl class="figures">
-        <div><dt>${t('profile')}</dt><dd>${database.current_profile}</dd></div>
+        <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>
         <div><dt>${t('connections')}</dt><dd>${count(database.active_connections)}</dd></div>
         <div><dt>${t('storage')}</dt><dd>${size(database.storage_bytes)}</dd></div>
         <div><dt>${t('last_used')}</dt><dd title=${moment(database.last_used_at)}>${ago(database.last_used_at)}</dd></div>
@@ -289,7 +308,7 @@ export class DatabasePage {
     /** @param {string} name @param {string} value */
     const profiles = (name, value) =>
       html`<select name=${name} .value=${this.edited ? noChange : asTyped(value)} ?disabled=${fixed}>
-        ${PROFILES.map((profile) => html`<option ?selected=${profile === value}>${profile}</option>`)}
+        ${PROFILES.map((profile) => html`<option value=${profile} ?selected=${profile === value}>${profileText(profile)}</option>`)}
       </select>`;
     const onInput = (/** @type {Event} */ event) => {
       this.touched.add(/** @type {HTMLInputElement} */ (event.target).name);

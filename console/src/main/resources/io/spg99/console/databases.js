@@ -2,10 +2,11 @@
 
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { askToCreate, askToDelete, canStop, canWake, PROFILES, scale, stop, wake } from './actions.js';
+import { askToCreate, askToDelete, canStop, canWake, scale, stop, wake } from './actions.js';
 import { get } from './api.js';
 import { ago, count, moment, size } from './format.js';
 import * as live from './live.js';
+import { PROFILES, profileText } from './profiles.js';
 import { may } from './rights.js';
 import { emptyView, failedView, loadingView, stateView, update } from './ui.js';
 import { t } from './words.js';
@@ -261,7 +262,7 @@ export class DatabasesPage {
         ? html`<span class="items">
             ${may('can_scale')
               ? PROFILES.filter((profile) => profile !== database.target_profile).map(
-                  (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile })}</button>`,
+                  (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile: profileText(profile) })}</button>`,
                 )
               : nothing}
             ${may('can_delete')

@@ -1,6 +1,8 @@
 // The text that is edited: CodeMirror, fetched when the first editor is opened, and what the browser keeps of it.
 
 import { html } from 'lit-html';
+import { keep, kept, KEPT_LENGTH, mayHavePassword } from './kept.js';
+import { load } from './later.js';
 import { update } from './ui.js';
 import { t } from './words.js';
 
@@ -15,24 +17,9 @@ const STYLES = [`${LIBRARY}/lib/codemirror.css`, `${LIBRARY}/addon/hint/show-hin
 /** Kept by the browser, for each database. */
 const TEXT = 'spg99.sql.text.';
 const SCHEMA = 'spg99.sql.schema.';
-const KEPT_LENGTH = 200_000;
 
 /** @type {Promise<void> | undefined} */
 let library;
-
-/**
- * @param {string} name of an element
- * @param {Record<string, string>} properties
- * @returns {Promise<unknown>} when it is loaded
- */
-function load(name, properties) {
-  return new Promise((resolve, reject) => {
-    const element = Object.assign(document.createElement(name), properties);
-    element.addEventListener('load', resolve);
-    element.addEventListener('error', reject);
-    document.head.append(element);
-  });
-}
 
 async function loadLibrary() {
   const styles = STYLES.map((href) => load('link', { rel: 'stylesheet', href }));
@@ -40,24 +27,6 @@ async function loadLibrary() {
     await load('script', { src: `${LIBRARY}/${script}` });
   }
   await Promise.all(styles);
-}
-
-/** @param {string} key @param {string} text */
-function keep(key, text) {
-  try {
-    localStorage.setItem(key, text.slice(0, KEPT_LENGTH));
-  } catch {
-    // It is full, or not allowed: then nothing is kept.
-  }
-}
-
-/** @param {string} key @returns {string} */
-function kept(key) {
-  try {
-    return localStorage.getItem(key) ?? '';
-  } catch {
-    return '';
-  }
 }
 
 export class Editor {
@@ -89,7 +58,21 @@ export class Editor {
       this.place.textContent = t('no_answer');
       return;
     }
+    if (!this.mirror) {
+      this.create();
+    }
+    this.isReady = true;
+    update();
+    // It measures itself, which takes a place in the page.
+    requestAnimationFrame(() => {
+      this.mirror.refresh();
+      this.mirror.focus();
+    });
+  }
+
+  create() {
     const { CodeMirror } = /** @type {any} */ (window);
+    this.place.textContent = '';
     this.mirror = CodeMirror(this.place, {
       value: kept(TEXT + this.name),
       mode: 'text/x-pgsql',
@@ -107,19 +90,28 @@ export class Editor {
         'Shift-Tab': false,
       },
     });
-    this.mirror.on('change', () => keep(TEXT + this.name, this.mirror.getValue()));
+    this.mirror.on('change', () => {
+      this.keepText();
+      update();
+    });
     this.mirror.on('inputRead', (/** @type {any} */ mirror, /** @type {{text: string[]}} */ change) => {
       if (change.text[0] === '.') {
         mirror.showHint();
       }
     });
-    this.isReady = true;
-    update();
-    // It measures itself, which takes a place in the page.
-    requestAnimationFrame(() => {
-      this.mirror.refresh();
-      this.mirror.focus();
-    });
+    // An older version kept every text.
+    this.keepText();
+  }
+
+  keepText() {
+    const text = this.mirror.getValue();
+    keep(TEXT + this.name, mayHavePassword(text) ? '' : text.slice(0, KEPT_LENGTH));
+  }
+
+  /** Ctrl-Z brings the previous text back. @param {string} text */
+  replace(text) {
+    this.mirror?.setValue(text);
+    this.mirror?.focus();
   }
 
   close() {

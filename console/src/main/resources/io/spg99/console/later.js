@@ -4,6 +4,34 @@ import { failedView, loadingView, update } from './ui.js';
 
 /** @typedef {import('./types.js').Page} Page */
 
+/** @type {Promise<unknown> | undefined} */
+let dataStyle;
+
+/**
+ * @param {string} name of an element
+ * @param {Record<string, string>} properties
+ * @returns {Promise<unknown>} when it is loaded
+ */
+export function load(name, properties) {
+  return new Promise((resolve, reject) => {
+    const element = Object.assign(document.createElement(name), properties);
+    element.addEventListener('load', resolve);
+    element.addEventListener('error', reject);
+    document.head.append(element);
+  });
+}
+
+/**
+ * Waits for a module that shows a database's contents, and for the style sheet that those modules share.
+ *
+ * @template T
+ * @param {Promise<T>} module
+ */
+export async function withDataStyle(module) {
+  dataStyle ??= load('link', { rel: 'stylesheet', href: '/console/data.css' }).catch(() => (dataStyle = undefined));
+  return (await Promise.all([module, dataStyle]))[0];
+}
+
 /** @implements {Page} */
 export class LaterPage {
   /** @param {() => Promise<Page>} fetch */
@@ -34,6 +62,10 @@ export class LaterPage {
   close() {
     this.isOpen = false;
     this.page?.close();
+  }
+
+  search() {
+    this.page?.search?.();
   }
 
   view() {

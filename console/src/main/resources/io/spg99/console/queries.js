@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, pathOf, post } from './api.js';
 import { ago, count, milliseconds, moment } from './format.js';
+import { withDataStyle } from './later.js';
 import { may } from './rights.js';
 import { attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
@@ -15,6 +16,9 @@ const REFRESH_MS = 5000;
 
 const LIMIT = 200;
 
+/** The statements that have a plan, after any comments. */
+const HAS_PLAN = /^(?:[\s(]|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(select|insert|update|delete|merge|with|values|table)\b/i;
+
 /** Columns of the statistics, all of them numbers. @type {('total_ms' | 'mean_ms' | 'max_ms' | 'calls' | 'rows' | 'blocks_read')[]} */
 const COLUMNS = ['total_ms', 'mean_ms', 'max_ms', 'calls', 'rows', 'blocks_read'];
 
@@ -24,7 +28,8 @@ export class QueriesPage {
    * @param {string} name
    */
   constructor(tenant, name) {
-    this.path = `${pathOf({ tenant, name })}/queries`;
+    this.database = pathOf({ tenant, name });
+    this.path = `${this.database}/queries`;
     /** @type {Queries | undefined} */
     this.queries = undefined;
     /** @type {unknown} */
@@ -67,6 +72,14 @@ export class QueriesPage {
       say(t('query_cancelled'));
       await this.load();
     });
+  }
+
+  /** @param {string} text of a statement */
+  planButton(text) {
+    const show = () => attempt(async () => (await withDataStyle(import('./explain.js'))).showPlan(this.database, text));
+    return may('can_create_db') && HAS_PLAN.test(text)
+      ? html`<button class="quiet small" title=${t('plan_hint')} @click=${show}>${t('plan')}</button>`
+      : nothing;
   }
 
   view() {
@@ -117,6 +130,7 @@ export class QueriesPage {
                 <button @click=${sortBy(column)}>${t(`q_${column}`)}</button>
               </th>`,
           )}
+          <th scope="col"><span class="unseen">${t('actions')}</span></th>
         </tr>
       </thead>
       <tbody>
@@ -127,6 +141,7 @@ export class QueriesPage {
               ${COLUMNS.map(
                 (column) => html`<td data-name=${t(`q_${column}`)}>${column.endsWith('_ms') ? milliseconds(item[column]) : count(item[column])}</td>`,
               )}
+              <td class="actions">${this.planButton(item.query)}</td>
             </tr>`,
         )}
       </tbody>

@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { csv, NUMBERS } from './csv.js';
+import { saveFile } from './export.js';
 import { count, milliseconds } from './format.js';
 import { t } from './words.js';
 
@@ -9,15 +10,6 @@ import { t } from './words.js';
 
 /** A longer value is cut in the table; the CSV has all of it. */
 const SHOWN_LENGTH = 500;
-
-/** @param {SqlResult} result */
-function download(result) {
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([csv(result)], { type: 'text/csv' }));
-  link.download = 'result.csv';
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 1000);
-}
 
 /** @param {string | null} value @param {string} kind */
 function cellView(value, kind) {
@@ -55,7 +47,7 @@ export function resultView(result, maxRows) {
   return html`<section class="result" aria-label=${command}>
     <header>
       <b>${command}</b> ${rowWords} ${outcomeView(result)} <span>${milliseconds(took)}</span>
-      ${fields.length ? html`<button class="quiet small" @click=${() => download(result)}>CSV</button>` : nothing}
+      ${fields.length ? html`<button class="quiet small" @click=${() => saveFile(new Blob([csv(result)], { type: 'text/csv' }), 'result.csv')} title=${t('sql_csv_hint')}>CSV</button>` : nothing}
     </header>
     ${truncated ? html`<p class="cut">${t('sql_truncated', { count: count(maxRows) })}</p>` : nothing}
     ${fields.length

@@ -12,6 +12,15 @@ export function setHolder(found) {
   key = found;
 }
 
+/** Pages that outlive a change of tab, oldest first. @type {Map<string, {discard: () => void}>} */
+export const keptPages = new Map();
+
+/** The next user of this browser must not see their data. */
+export function forgetSession() {
+  keptPages.forEach((page) => page.discard());
+  keptPages.clear();
+}
+
 export function holder() {
   return key;
 }

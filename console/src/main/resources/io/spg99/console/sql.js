@@ -3,12 +3,16 @@
 import { html, nothing } from 'lit-html';
 import { ApiError, pathOf, runSql } from './api.js';
 import { Editor } from './editor.js';
+import { CsvExport } from './export.js';
 import { count } from './format.js';
+import { askToSave, historyView } from './history.js';
+import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
 import { resultView } from './results.js';
-import { may } from './rights.js';
-import { update, why } from './ui.js';
+import { keptPages } from './rights.js';
+import { errorKind, update, why } from './ui.js';
 import { t } from './words.js';
+import './words-data.js';
 
 /** @typedef {import('./types.js').SqlAnswer} SqlAnswer */
 /** @typedef {import('./types.js').SqlError} SqlError */
@@ -31,7 +35,29 @@ const SCHEMA = `SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE quote_i
 
 const CHANGES_SCHEMA = /\b(create|alter|drop)\b/i;
 
-export class SqlPage {
+/** The results of this many databases stay in memory. */
+const KEPT_PAGES = 5;
+
+/**
+ * The page as it was left, with its results and what still runs.
+ *
+ * @param {string} tenant
+ * @param {string} name
+ */
+export function sqlPageOf(tenant, name) {
+  const key = `${tenant}/${name}`;
+  const found = keptPages.get(key);
+  const page = found instanceof SqlPage ? found : new SqlPage(tenant, name);
+  keptPages.delete(key);
+  keptPages.set(key, page);
+  if (keptPages.size > KEPT_PAGES) {
+    const [oldest] = keptPages.keys();
+    keptPages.delete(oldest);
+  }
+  return page;
+}
+
+class SqlPage {
   /**
    * @param {string} tenant
    * @param {string} name
@@ -39,6 +65,8 @@ export class SqlPage {
   constructor(tenant, name) {
     this.path = `${pathOf({ tenant, name })}/sql`;
     this.editor = new Editor(`${tenant}/${name}`, { run: () => this.run(), explain: () => this.explain() });
+    this.queries = new KeptQueries(`${tenant}/${name}`);
+    this.export = new CsvExport(pathOf({ tenant, name }));
     this.readOnly = false;
     /** While something runs. @type {AbortController | undefined} */
     this.running = undefined;
@@ -54,15 +82,16 @@ export class SqlPage {
   }
 
   open() {
-    if (may('can_create_db')) {
-      this.editor.open();
-    }
+    this.editor.open();
   }
 
-  /** What runs ends with the page that would show it. */
   close() {
-    this.running?.abort();
     this.editor.close();
+  }
+
+  discard() {
+    this.running?.abort();
+    this.export.running?.abort();
   }
 
   run() {
@@ -104,8 +133,9 @@ export class SqlPage {
     }
     const controller = new AbortController();
     this.running = controller;
+    this.queries.remember(this.editor.chosen().text.trim());
     this.begun = Date.now();
-    this.answer = this.plan = this.problem = undefined;
+    this.answer = this.plan = this.problem = this.export.problem = undefined;
     this.summary = t('sql_running');
     this.editor.clearError();
     update();
@@ -136,26 +166,26 @@ export class SqlPage {
   }
 
   view() {
-    if (!may('can_create_db')) {
-      return html`<section class="card"><p>${t('no_credentials')}</p></section>`;
-    }
     const toggle = () => {
       this.readOnly = !this.readOnly;
       update();
     };
+    const isEmpty = !this.editor.chosen().text.trim();
     return html`<section class="sql">
-      ${this.editor.view()}
+      <div class="workbench">${this.editor.view()} ${historyView(this.queries, (text) => this.editor.replace(text))}</div>
       <div class="row">
         <div class="actions">
           ${this.running
             ? html`<button class="danger" @click=${() => this.running?.abort()}>${t('cancel')}</button>`
             : html`<button class="primary" ?disabled=${!this.editor.isReady} @click=${() => this.run()}>${t('sql_run')} <kbd>Ctrl ↵</kbd></button>`}
           <button class="quiet" ?disabled=${!!this.running || !this.editor.isReady} @click=${() => this.explain()}>${t('sql_explain')}</button>
+          <button class="quiet" ?disabled=${isEmpty} @click=${() => askToSave(this.queries, this.editor.chosen().text)}>${t('sql_save')}</button>
+          ${this.export.buttonView('export', () => ({ query: this.editor.chosen().text }), isEmpty)}
           <label class="check"><input type="checkbox" name="read_only" .checked=${this.readOnly} @change=${toggle} />${t('sql_read_only')}</label>
         </div>
         <p class="hint" role="status">${this.summary}</p>
       </div>
-      ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing} ${this.plan ? planView(this.plan) : nothing}
+      ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing} ${this.plan ? planView(this.plan) : nothing}
       ${this.answer ? this.answerView(this.answer) : html`<p class="hint">${t('sql_hint')}</p>`}
     </section>`;
   }
@@ -174,6 +204,7 @@ export class SqlPage {
   errorView(error) {
     const place = error.position ? html`<button class="quiet small" @click=${() => this.editor.showError()}>${t('sql_show_place')}</button>` : nothing;
     return html`<div class="card problem" role="alert">
+      <p>${errorKind(error)}</p>
       <p><b>${error.message}</b></p>
       ${[error.detail, error.hint, error.where].filter(Boolean).map((more) => html`<p>${more}</p>`)}
       <p class="hint">SQLSTATE ${error.code} ${place}</p>

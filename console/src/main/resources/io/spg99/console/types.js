@@ -64,6 +64,7 @@
  * @property {string} [operation]
  * @property {string} [by]
  * @property {string} [via]
+ * @property {{setting: string, from: string, to: string}[]} [changes]
  */
 
 /** @typedef {{id: number, at: string, severity: string, code: string | null, process: number | null, message: string}} LogLine */
@@ -180,6 +181,36 @@
  */
 
 /** @typedef {{awake: boolean, running: RunningQuery[], items: QueryStatistics[]}} Queries */
+
+/** @typedef {{query: string, params?: (string | null)[]}} Statement */
+
+/** @typedef {{schema: string, name: string, kind: string, bytes: number | null}} Relation  kind is pg_class.relkind */
+
+/**
+ * @typedef {object} Column
+ * @property {string} name
+ * @property {string} type
+ * @property {string} plainType without a length or precision, so that a cast to it cuts nothing
+ * @property {string} category pg_type.typcategory
+ * @property {boolean} isNullable
+ * @property {boolean} isGenerated from other columns
+ * @property {boolean} isFixed generated, or GENERATED ALWAYS AS IDENTITY
+ * @property {string | null} default
+ * @property {string[] | null} choices all values of an enum or a boolean
+ */
+
+/**
+ * @typedef {object} Table
+ * @property {string} schema
+ * @property {string} name
+ * @property {string} kind pg_class.relkind
+ * @property {number} estimate of its rows; negative if PostgreSQL has none
+ * @property {string | null} definition of a view
+ * @property {string[]} key the columns that identify a row; none if there are no such columns
+ * @property {Column[]} columns
+ * @property {{name: string, definition: string, bytes: number}[]} indexes
+ * @property {{name: string, definition: string}[]} constraints
+ */
 
 /**
  * A page of the Console.

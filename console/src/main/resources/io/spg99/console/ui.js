@@ -2,9 +2,12 @@
 
 import { html, nothing, render } from 'lit-html';
 import { ApiError } from './api.js';
-import { t } from './words.js';
+import { hasText, t } from './words.js';
 
 const MESSAGE_MS = 6000;
+
+/** Numbers the dialogs, because one can open before another has closed. */
+let dialogs = 0;
 
 /** @type {() => void} */
 let redraw = () => {};
@@ -38,15 +41,36 @@ export function say(text, bad = false) {
   }, MESSAGE_MS);
 }
 
+/** An error whose message is already in the user's language. */
+export class Refusal extends Error {}
+
 /**
+ * The server writes English. So the kind of an error is said in the user's language, and the server's text follows.
+ *
  * @param {unknown} error
  * @returns {string} what to tell of it
  */
 export function why(error) {
-  if (error instanceof ApiError) {
-    return error.status === 0 ? t('no_answer') : t('failed', { why: error.message });
+  if (!(error instanceof ApiError)) {
+    return error instanceof Refusal ? error.message : t('failed', { why: String(error) });
   }
-  return t('failed', { why: String(error) });
+  if (error.status === 0) {
+    return t('no_answer');
+  }
+  const { detail, hint } = error.body;
+  const text = [error.message, detail, hint].filter(Boolean).map((part) => part.replace(/[^.]$/, '$&.'));
+  return `${errorKind(error.body)} ${text.join(' ').replace(/^[a-z]+\b(?!_)/, (word) => word[0].toUpperCase() + word.slice(1))}`;
+}
+
+/** @param {{error?: string, code?: string, outcome?: string}} body of an error of the API or of PostgreSQL */
+export function errorKind({ error, code, outcome }) {
+  const words = [outcome && 'sql_check', `e_${code}`, `e_${code?.slice(0, 2)}`, `e_${code ? 'SqlError' : error}`];
+  return t(words.find((word) => word && hasText(word)) ?? 'e_Internal');
+}
+
+/** @param {Event} event of a form's field */
+export function valueOf(event) {
+  return /** @type {HTMLInputElement} */ (event.target).value;
 }
 
 /**
@@ -77,13 +101,18 @@ export function messagesView() {
  * @param {() => unknown} parts.view
  * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out
  * @param {boolean} [parts.dangerous]
- * @param {(form: FormData) => Promise<void>} [parts.work]
+ * @param {boolean} [parts.wide]
+ * @param {(form: FormData, closed: AbortSignal) => Promise<void>} [parts.work]
+ * @returns {() => void} draws it again; input in its form does that too
  */
-export function ask({ title, view, action, dangerous = false, work }) {
+export function ask({ title, view, action, dangerous = false, wide = false, work }) {
   const dialog = document.createElement('dialog');
-  dialog.setAttribute('aria-labelledby', 'dialog-title');
+  const id = `dialog-${++dialogs}`;
+  dialog.setAttribute('aria-labelledby', id);
+  dialog.classList.toggle('large', wide);
   let problem = '';
   let busy = false;
+  const closed = new AbortController();
 
   /** @param {SubmitEvent} event */
   const submit = async (event) => {
@@ -97,10 +126,13 @@ export function ask({ title, view, action, dangerous = false, work }) {
     problem = '';
     draw();
     try {
-      await work(form);
+      await work(form, closed.signal);
       dialog.close();
     } catch (error) {
       problem = why(error);
+      if (!dialog.open) {
+        say(problem, true);
+      }
     }
     busy = false;
     draw();
@@ -109,9 +141,10 @@ export function ask({ title, view, action, dangerous = false, work }) {
   const draw = () =>
     render(
       html`<form @submit=${submit} @input=${draw}>
-        <h2 id="dialog-title">${title}</h2>
+        <h2 id=${id}>${title}</h2>
         ${view()} ${problem ? html`<p class="problem" role="alert">${problem}</p>` : nothing}
         <footer>
+          <small role="status">${busy ? t('sql_running') : nothing}</small>
           <button type="button" class=${action ? 'quiet' : 'primary'} @click=${() => dialog.close()}>
             ${action ? t('cancel') : t('done')}
           </button>
@@ -123,11 +156,15 @@ export function ask({ title, view, action, dangerous = false, work }) {
       dialog,
     );
 
-  dialog.addEventListener('close', () => dialog.remove());
+  dialog.addEventListener('close', () => {
+    closed.abort();
+    dialog.remove();
+  });
   document.body.append(dialog);
   draw();
   dialog.showModal();
   /** @type {HTMLElement | null} */ (dialog.querySelector('[autofocus]'))?.focus();
+  return draw;
 }
 
 /**
@@ -176,6 +213,26 @@ export function stateView(state) {
  */
 export function emptyView(title, hint, action) {
   return html`<div class="empty"><h2>${title}</h2><p>${hint}</p>${action ?? nothing}</div>`;
+}
+
+/**
+ * A table whose first column has names.
+ *
+ * @param {string[]} headings names of texts; the column "actions" is for buttons
+ * @param {unknown[][]} rows
+ */
+export function listView(headings, rows) {
+  /** @param {unknown} cell @param {number} i */
+  const cellView = (cell, i) =>
+    i === 0 || headings[i] === 'actions'
+      ? html`<td class=${i === 0 ? 'name' : 'actions'}>${cell}</td>`
+      : html`<td data-name=${cell === '' ? nothing : t(headings[i])}>${cell}</td>`;
+  return html`<table class="list">
+    <thead>
+      <tr>${headings.map((name) => html`<th scope="col"><span class=${name === 'actions' ? 'unseen' : ''}>${t(name)}</span></th>`)}</tr>
+    </thead>
+    <tbody>${rows.map((row) => html`<tr>${row.map(cellView)}</tr>`)}</tbody>
+  </table>`;
 }
 
 /** While the first answer is awaited. */

@@ -11,6 +11,7 @@ import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,15 +43,18 @@ class ConsoleSourcesTest {
 
     @Test
     void everyLanguageHasEveryTextAndEveryTextThatIsUsedExists() throws IOException {
-        String[] languages = Files.readString(SOURCES.resolve("words.js")).split("\n  ru: \\{", -1);
         Pattern key = Pattern.compile("(?m)^    (\\w+): ");
-        Set<String> english = names(key, languages[0]);
+        Set<String> english = new TreeSet<>();
+        for (String file : List.of("words.js", "words-data.js")) {
+            String[] languages = Files.readString(SOURCES.resolve(file)).split("\n  ru: \\{", -1);
+            assertEquals(names(key, languages[0]), names(key, languages[1]), file);
+            names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));
+        }
         assertTrue(english.size() > 100, english::toString);
-        assertEquals(english, names(key, languages[1]));
         try (Stream<Path> files = Files.list(SOURCES)) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".js")).toList()) {
-                for (String used : names(Pattern.compile("\\bt\\('(\\w+)'"), Files.readString(file))) {
+                for (String used : names(Pattern.compile("\\b(?:t|FileProblem)\\('(\\w+)'"), Files.readString(file))) {
                     assertTrue(english.contains(used), () -> file.getFileName() + " uses " + used);
                 }
             }

@@ -116,6 +116,8 @@ class ConsoleIT {
         assertEquals("L3", changed.path("max_profile").asText());
         assertEquals("false", changed.path("min_profile_chosen").asText(), "a field that was not touched is not sent");
         browser.see(".happenings li", "changed the settings");
+        browser.see(".happenings .change", "Idle timeout: 3s → 1h");
+        browser.see(".happenings .change", "Maximum profile: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
 
         browser.click("button", "Stop");
         browser.see(".now .state", "Asleep");
@@ -279,15 +281,15 @@ class ConsoleIT {
         login(api);
         api.post("/v2/tenants/demo/dbs/app/start", "");
         page("#/databases/demo/app/metrics");
-        browser.see(".charts h2", "Processors");
+        browser.see(".charts h2", "CPU");
         Awaitility.await("a chart is drawn")
                 .atMost(Limits.HANG)
                 .until(() -> browser.run("return document.querySelectorAll('.plot canvas').length")
                                 .asInt()
                         == browser.run("return document.querySelectorAll('.plot').length")
                                 .asInt());
-        browser.click("section[aria-label=Processors] summary", "As a table");
-        browser.see("section[aria-label=Processors] td", "L1");
+        browser.click("section[aria-label=CPU] summary", "As a table");
+        browser.see("section[aria-label=CPU] td", "L1");
         browser.click(".chip", "7 days");
         browser.see(".chip[aria-pressed=true]", "7 days");
         browser.see(".charts h2", "Wakes");
@@ -343,6 +345,24 @@ class ConsoleIT {
                         >= 3);
         assertEquals(asleep.path("generation"), api.database("demo", "app").path("generation"));
         assertEquals("stopped", api.database("demo", "app").path("state").asText());
+    }
+
+    @Test
+    void givenASleepingDatabase_whenItsTablesAreOpened_thenItWakesAndFallsAsleepAgain() {
+        login(api);
+        api.post("/v2/tenants/demo/dbs", "{\"name\":\"browsed\",\"idle_timeout\":\"1s\"}");
+        DataTabs tabs = new DataTabs(browser, api, "browsed");
+        tabs.record();
+        tabs.open("tables");
+        browser.see(".wakes-it", "wakes the database");
+        browser.see(".empty", "No tables yet");
+        api.awaitDatabase(
+                "demo",
+                "browsed",
+                Limits.HANG,
+                json -> json.path("state").asText().equals("stopped"));
+        browser.see(".tabs .state", "Asleep");
+        assertEquals(1, tabs.sent().size(), "the page asks the database once");
     }
 
     /** On each page of a database in turn, for two minutes. */

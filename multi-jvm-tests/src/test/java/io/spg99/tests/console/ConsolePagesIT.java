@@ -1,10 +1,11 @@
 package io.spg99.tests.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -13,19 +14,25 @@ import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -40,9 +47,15 @@ class ConsolePagesIT {
                     + ".filter(one => ['serious', 'critical'].includes(one.impact))"
                     + ".map(one => one.id + ': ' + one.nodes.map(node => node.html).join(' | ')))";
 
+    /** Runs if it is ever taken for markup, and breaks a statement or a CSV file if it is not quoted. */
+    private static final String NASTY = "<img src=x onerror=document.title=0>\"';,";
+
+    private static final String NASTY_NAME = '"' + NASTY.replace("\"", "\"\"") + '"';
+
     private Path directory;
     private DevProcess dev;
     private Browser browser;
+    private DataTabs tabs;
 
     @BeforeAll
     void start() throws IOException {
@@ -57,6 +70,22 @@ class ConsolePagesIT {
                         .path("path")
                         .asText());
         browser.see("h1", "Databases");
+        try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream("/axe.min.js"))) {
+            browser.run(new String(script.readAllBytes(), StandardCharsets.UTF_8));
+        }
+        tabs = new DataTabs(browser, dev.api(), "app");
+    }
+
+    @BeforeEach
+    void forgetComplaints() {
+        browser.run("document.querySelectorAll('dialog').forEach(dialog => dialog.close())");
+        browser.complaints();
+    }
+
+    /** The page as it is now has no serious problem, and has run no user's text. */
+    private void check() {
+        assertEquals("[]", browser.run(LOOK).toString());
+        assertEquals("SPG99", browser.run("return document.title").asText());
     }
 
     @AfterAll
@@ -83,14 +112,11 @@ class ConsolePagesIT {
     }
 
     @Test
-    void nothingSeriousKeepsAnybodyFromUsingAnyPage() throws IOException {
-        String axe;
-        try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream("/axe.min.js"))) {
-            axe = new String(script.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    void nothingSeriousKeepsAnybodyFromUsingAnyPage() {
         Set<String> pages = links("nav a[href^='#']");
         assertTrue(pages.size() >= 4, pages::toString);
         page("#/databases/demo/app");
+        browser.see(".tabs a", "Tables");
         pages.addAll(links(".tabs a"));
         pages.add("#/databases/demo/app");
         List<String> found = new ArrayList<>();
@@ -98,13 +124,237 @@ class ConsolePagesIT {
             browser.prefer(scheme);
             for (String page : pages) {
                 page(page);
-                browser.run(axe);
-                JsonNode problems = browser.run(LOOK);
-                problems.forEach(problem -> found.add(scheme + " " + page + " " + problem.asText()));
+                browser.run(LOOK).forEach(problem -> found.add(scheme + " " + page + " " + problem.asText()));
             }
         }
         assertEquals(List.of(), found, () -> String.join("\n", found));
         assertEquals(List.of(), browser.complaints());
+    }
+
+    @Test
+    void givenAMillionRows_whenBrowsed_thenAPageComesFromTheIndexAndAllCanBeExported() throws IOException {
+        tabs.sql("CREATE TABLE million AS SELECT id, '=' || id % 1000 AS label FROM generate_series(1, 1000000) id;"
+                + " ALTER TABLE million ADD PRIMARY KEY (id); ANALYZE million");
+        tabs.record();
+        tabs.open("tables?table=million");
+        browser.see(".pages", "1–50 of about 1,000,000");
+        List<String> statements = tabs.sent().findValuesAsText("query");
+        assertFalse(statements.toString().contains("count("), statements::toString);
+        String page = statements.stream()
+                .filter(text -> text.contains("OFFSET"))
+                .findFirst()
+                .orElseThrow();
+        String plan = tabs.sql("EXPLAIN (FORMAT JSON) " + page.replace("$1", "0"));
+        assertTrue(plan.contains("million_pkey") && !plan.contains("Sort"), plan);
+
+        browser.click(".pages button", "Next page");
+        browser.see(".pages", "51–100");
+        browser.click(".grid th button", "id");
+        browser.see(".pages", "1–50");
+        browser.click(".grid th button", "id");
+        browser.see(".grid td", "999999");
+
+        tabs.choose(".filter [name=column]", "label");
+        browser.write(".filter [name=value]", "=7");
+        browser.click(".filter button", "Filter");
+        browser.see(".grid td", "999007");
+        browser.click("button", "Count rows");
+        browser.see(".pages", "1–50 of 1,000");
+        browser.click(".chips .chip", "Remove the filter");
+        browser.see(".grid td", "999999");
+
+        Path downloads = Files.createDirectory(directory.resolve("downloads"));
+        browser.command(
+                "Browser.setDownloadBehavior", Map.of("behavior", "allow", "downloadPath", downloads.toString()));
+        browser.click("button", "Export CSV");
+        Path file = downloads.resolve("million.csv");
+        Awaitility.await("the download").atMost(Limits.HANG).until(() -> Files.exists(file) && Files.size(file) > 0);
+        List<String> lines = Files.readAllLines(file);
+        assertEquals(1_000_001, lines.size());
+        assertEquals(List.of("id,label", "1000000,'=0", "1,'=1"), List.of(lines.get(0), lines.get(1), lines.getLast()));
+
+        assertEquals(List.of(), browser.complaints());
+
+        tabs.open("sql");
+        tabs.type("SELECT id, 1 / (id - 100000) FROM million ORDER BY id");
+        browser.click("button:enabled", "Export CSV");
+        browser.see(".problem", "no file was saved");
+        assertFalse(Files.exists(downloads.resolve("export.csv")));
+    }
+
+    @Test
+    void givenNamesAndValuesWithMarkup_whenRowsAreChanged_thenExactlyThatIsStored() {
+        String table = "\"s'\"." + NASTY_NAME;
+        tabs.sql("CREATE SCHEMA \"s'\"; CREATE TABLE " + table + " (id bigint GENERATED ALWAYS AS IDENTITY"
+                + " (START 9007199254740993), " + NASTY_NAME + " text, note text DEFAULT 'none', amount numeric,"
+                + " twice numeric GENERATED ALWAYS AS (amount * 2) STORED, long text, huge text,"
+                + " PRIMARY KEY (id, " + NASTY_NAME + ")); INSERT INTO " + table + " (" + NASTY_NAME + ", long, huge)"
+                + " VALUES ($$" + NASTY + "$$, repeat('l', 5000), repeat('h', 300000))");
+        String stored = "SELECT string_agg(concat_ws(' ', id, quote_nullable(note), twice, length(long), length(huge)),"
+                + " '|' ORDER BY id) FROM " + table;
+        tabs.open("tables");
+        tabs.table(NASTY);
+        browser.see(".grid td", NASTY);
+        check();
+
+        browser.click(".grid button", "Edit: id = 9007199254740993");
+        browser.see("dialog", "stays as it is");
+        browser.click("dialog input", "NULL: note");
+        browser.write("#field-3", "much");
+        browser.click("dialog button", "Save");
+        browser.see("dialog .problem", "Column “amount”");
+        check();
+        browser.write("#field-3", "0.10000000000000000001");
+        tabs.submit();
+        assertEquals("9007199254740993 NULL 0.20000000000000000002 5000 300000", tabs.sql(stored));
+        browser.click(".grid button", "Edit: id = 9007199254740993");
+        browser.click("dialog input", "NULL: note");
+        tabs.submit();
+
+        browser.click("button", "Insert row");
+        browser.write("#field-1", NASTY);
+        tabs.submit();
+        String both = "9007199254740993 '' 0.20000000000000000002 5000 300000|9007199254740994 'none'";
+        assertEquals(both, tabs.sql(stored));
+        browser.click(".grid button", "Delete: id = 9007199254740993");
+        tabs.submit();
+        assertEquals("9007199254740994 'none'", tabs.sql(stored));
+
+        browser.click(".chip", "Structure");
+        browser.see(".list td", "GENERATED ALWAYS AS IDENTITY");
+        browser.see(".list td", "CREATE UNIQUE INDEX");
+        check();
+    }
+
+    @Test
+    void givenAKeyThatDoesNotNameOneRow_whenARowIsChanged_thenNothingIsAndThePageSaysWhy() {
+        tabs.sql("CREATE TABLE parent (id int PRIMARY KEY, v text); CREATE TABLE keyless () INHERITS (parent);"
+                + " INSERT INTO parent VALUES (1, 'a'), (2, 'b'); INSERT INTO keyless VALUES (1, 'c')");
+        tabs.open("tables?table=parent");
+        browser.click(".grid button", "Delete: id = 1");
+        browser.click("dialog button", "Delete");
+        browser.see("dialog .problem", "several rows have this key");
+        browser.click("dialog button", "Cancel");
+        browser.click(".grid button", "Edit: id = 2");
+        browser.write("#field-1", "late");
+        tabs.sql("DELETE FROM parent WHERE id = 2");
+        browser.click("dialog button", "Save");
+        browser.see("dialog .problem", "no row matched");
+        browser.click("dialog button", "Cancel");
+        assertEquals("ac", tabs.sql("SELECT string_agg(v, '' ORDER BY v) FROM parent"));
+        tabs.table("keyless");
+        browser.see(".read-only", "no primary key");
+        assertFalse(browser.shows("main button", "Insert row"));
+    }
+
+    @Test
+    void givenFilesFromASpreadsheet_whenImported_thenAllRowsArriveOrNone() throws IOException {
+        String header = "sep=;\r\n" + NASTY_NAME + ";Сумма\r\n\"две\r\nстроки\";1 234,50\r\n";
+        Charset windows = Charset.forName("windows-1251");
+        Path good = Files.writeString(directory.resolve("Sales 1.csv"), header + "Иван;\r\n;\r\n\r\n", windows);
+        Path bad = Files.writeString(directory.resolve("bad.csv"), header + "\r\nПётр;много\r\n", windows);
+        String stored = "SELECT string_agg(concat(" + NASTY_NAME + ", '=', \"Сумма\" + 1), '|') FROM sales_1";
+        tabs.open("tables");
+        browser.click("button", "New table from CSV");
+        browser.write("dialog input[type=file]", good.toString());
+        browser.see(".mapping th", NASTY);
+        check();
+        tabs.submit();
+        browser.see(".grid td", "Иван");
+        assertEquals("две\r\nстроки=1235.50|Иван=", tabs.sql(stored));
+
+        browser.click("button", "Import CSV");
+        browser.write("dialog input[type=file]", bad.toString());
+        browser.see(".mapping caption", "2");
+        browser.click("dialog button", "Import");
+        browser.see("dialog .problem", "Line 6, column “Сумма”: A value is invalid. Invalid input syntax");
+        assertEquals("2", tabs.sql("SELECT count(*) FROM sales_1"));
+    }
+
+    @Test
+    void givenStatementsThatRan_whenTheTabIsOpenedAgain_thenResultsAndHistoryAreThereButNoPassword() {
+        tabs.open("sql");
+        tabs.type("CREATE ROLE typed PASSWORD 'hunter2-typed'");
+        browser.click("button", "Run");
+        browser.see(".result b", "CREATE ROLE");
+        assertFalse(browser.run("return JSON.stringify(localStorage)").asText().contains("hunter2"));
+        tabs.type("SELECT $$" + NASTY + "$$ AS kept");
+        browser.click("button", "Run");
+        browser.see(".result td", NASTY);
+        browser.click("button", "Save query");
+        browser.write("dialog input", NASTY);
+        tabs.submit();
+        tabs.type("");
+        tabs.open("sql");
+        browser.see(".result td", NASTY);
+        browser.see(".history code", "AS kept");
+        browser.click(".saved button[title]", NASTY);
+        browser.see(".CodeMirror", "AS kept");
+        check();
+    }
+
+    @Test
+    void givenAStatementInTheStatistics_whenItsPlanIsAskedFor_thenItIsShownAndNothingRuns() {
+        tabs.sql("CREATE TABLE counter AS SELECT 0 AS n, now() AS at; UPDATE counter SET n = n + 1"
+                + " WHERE at > now() - interval '1 day' AND extract('year' FROM at) > 2000");
+        tabs.open("queries");
+        browser.see(".statistics code", "UPDATE counter");
+        browser.run("[...document.querySelectorAll('.statistics tr')]"
+                + ".find(row => row.textContent.includes('UPDATE counter')).querySelector('button').click()");
+        browser.see("dialog .plan", "Seq Scan");
+        check();
+        assertEquals("1", tabs.sql("SELECT n FROM counter"));
+    }
+
+    @Test
+    void givenAReadOnlyRole_whenCreatedInTheBrowser_thenItsDsnReadsAndItsPasswordWasNeverSent() throws SQLException {
+        tabs.sql("CREATE TABLE guarded (id int)");
+        tabs.open("extensions");
+        browser.click("button", "Enable: pg_stat_statements");
+        browser.see(".message", "is enabled");
+        tabs.open("roles");
+        tabs.record();
+        browser.click("button", "Create role");
+        browser.write("dialog input[name=name]", NASTY);
+        check();
+        browser.click("dialog button", "Create");
+        browser.see("dialog", "will not be shown again");
+        browser.click("dialog button", "Done");
+        browser.click("button", "New password: " + NASTY);
+        String password = "hunter2 'set' @/%";
+        browser.write("dialog input[name=password]", password);
+        browser.click("dialog button", "Save");
+        URI dsn = URI.create(browser.text("dialog pre"));
+        String[] login = dsn.getUserInfo().split(":", 2);
+        assertEquals(List.of(NASTY + "." + dev.user(), password), List.of(login));
+        String url = "jdbc:postgresql://" + dsn.getHost() + ":" + dsn.getPort() + dsn.getPath() + "?" + dsn.getQuery();
+        try (Connection connection = DriverManager.getConnection(url, login[0], login[1]);
+                Statement statement = connection.createStatement()) {
+            statement.execute("TABLE guarded");
+            assertEquals(
+                    "42501",
+                    assertThrows(SQLException.class, () -> statement.execute("DELETE FROM guarded"))
+                            .getSQLState());
+        }
+        assertFalse(tabs.sent().toString().contains("hunter2"));
+        assertEquals("0", tabs.sql("SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%SCRAM-SHA%'"));
+    }
+
+    @Test
+    void givenRussian_whenTheApiRefusesSomething_thenTheKindIsRussianAndTheServersTextFollows() {
+        page("#/databases/demo/app");
+        browser.see("select[name=size]", "L2 (1 CPU, 1 GiB)");
+        browser.click("button", "Русский");
+        try {
+            browser.see(".happenings .change", "База создана.");
+            browser.write("input[name=idle_timeout]", "soon");
+            browser.click("button", "Сохранить");
+            browser.see(".message", "Запрос неверен");
+            browser.see(".message", "idle_timeout");
+        } finally {
+            browser.click("button", "English");
+            tabs.open("");
+        }
     }
 
     /** As pasted, in a directory with the CA's certificate, as it is downloaded there. */

@@ -1,0 +1,34 @@
+// The profiles L1 to L5, with the CPU and memory that they have on this platform.
+
+import { get } from './api.js';
+import { count } from './format.js';
+import { update } from './ui.js';
+import { t } from './words.js';
+
+export const PROFILES = ['L1', 'L2', 'L3', 'L4', 'L5'];
+
+/** @type {{name: string, cpus: number, memory_bytes: number}[]} */
+let sizes = [];
+
+export async function loadProfiles() {
+  // During an upgrade, an older node may answer that does not have this route. The names are then shown alone.
+  ({ items: sizes } = await get('/v2/profiles').catch(() => ({ items: [] })));
+  update();
+}
+
+/** @param {string} name @returns {string} like "0.5 CPU, 512 MiB"; empty if that is not known */
+export function profileSize(name) {
+  const found = sizes.find((size) => size.name === name);
+  if (!found) {
+    return '';
+  }
+  const mebibytes = found.memory_bytes / 2 ** 20;
+  const memory = mebibytes < 1024 ? t('mib', { count: count(mebibytes) }) : t('gib', { count: count(mebibytes / 1024) });
+  return t('profile_size', { cpus: count(found.cpus), memory });
+}
+
+/** @param {string} name @returns {string} like "L1 (0.5 CPU, 512 MiB)" */
+export function profileText(name) {
+  const size = profileSize(name);
+  return size ? `${name} (${size})` : name;
+}

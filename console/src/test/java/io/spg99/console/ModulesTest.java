@@ -1,0 +1,38 @@
+package io.spg99.console;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.spg99.testing.rules.Seed;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the tests in {@code src/test/js}, of the modules that need no browser. */
+class ModulesTest {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"import.test.js", "kept.test.js"})
+    void passesInNode(String test, @TempDir Path directory) throws Exception {
+        assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");
+        try (Stream<Path> sources = Files.list(ConsoleSourcesTest.SOURCES)) {
+            for (Path file : Stream.concat(sources, Stream.of(Path.of("src/test/js", test)))
+                    .toList()) {
+                Files.copy(file, directory.resolve(file.getFileName()));
+            }
+        }
+        Files.writeString(directory.resolve("package.json"), "{\"type\": \"module\"}");
+        ProcessBuilder node = new ProcessBuilder(List.of("node", test))
+                .directory(directory.toFile())
+                .redirectErrorStream(true);
+        node.environment().put("SEED", String.valueOf(Seed.get()));
+        Process run = node.start();
+        String output = new String(run.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, run.waitFor(), output);
+    }
+}

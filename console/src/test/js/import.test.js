@@ -1,0 +1,82 @@
+// Files as spreadsheets save them, from their bytes to what COPY gets. ModulesTest runs this beside the modules.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decode, findDelimiter, findEncoding, findHeader, records } from './spreadsheet.js';
+import { findConventions, prepare, survey } from './upload.js';
+
+const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D' };
+
+/** As the dialog does it for a new table. */
+async function read(file, chosen = {}) {
+  const bytes = Buffer.from(file);
+  const text = decode(bytes, findEncoding(bytes));
+  const delimiter = findDelimiter(text);
+  const sheet = { text, delimiter, headerLine: findHeader(text, delimiter) };
+  const found = await survey(sheet);
+  const types = found.columns.map(({ type }) => type);
+  const targets = found.names.map((name, i) => ({ name, category: CATEGORIES[types[i]], isInteger: types[i] === 'bigint' }));
+  const { body, lines } = await prepare(sheet, targets, { ...findConventions(found, targets, delimiter), ...chosen });
+  return { csv: await body.text(), lines, types };
+}
+
+const windows1251 = (text) => Buffer.from([...text].map((letter) => (letter < '\x80' ? letter.charCodeAt(0) : letter.charCodeAt(0) - 0x350)));
+
+test('every way to save a sheet gives the same rows', async () => {
+  const expected = '"имя","сумма","день"\n"Анна; ""А""\nБ","1234.5","2026-01-31"\n"Иван",,"2026-02-01"\n';
+  const russian = 'имя;сумма;день\r\n"Анна; ""А""\nБ";1 234,5;31.01.2026\r\nИван;;01.02.2026\r\n';
+  const tabs = 'имя\tсумма\tдень\n"Анна; ""А""\nБ"\t1234.5\t2026-01-31\nИван\t\t2026-02-01';
+  for (const file of [
+    russian,
+    `\ufeff${russian};;\r\n\r\n`,
+    windows1251(russian),
+    `sep=;\r\n${russian}`,
+    `Отчёт;;\r\n;;\r\n${russian}`,
+    russian.replaceAll('\r\n', ';\r'),
+    tabs,
+    Buffer.from(`\ufeff${tabs}`, 'utf16le'),
+    Buffer.from(`\ufeff${tabs}`, 'utf16le').swap16(),
+    Buffer.from(tabs, 'utf16le'),
+    'имя,сумма,день\n"Анна; ""А""\nБ","1,234.5",1/31/2026\nИван,,2/1/26\n',
+  ]) {
+    assert.equal((await read(file)).csv, expected, String(file));
+  }
+  assert.equal((await read(Buffer.from('name;city\nJosé;Köln\nà;Größe\n', 'latin1'))).csv, '"name","city"\n"José","Köln"\n"à","Größe"\n');
+  assert.equal((await read('amount\n1,5\n2,25\n')).csv, '"amount"\n"1.5"\n"2.25"\n');
+});
+
+test('digits and empty texts are kept', async () => {
+  const { csv, types } = await read('zip,big,phone,note,ok\n01234,123456789012345678901.10,+4912,"",ЛОЖЬ\n99999,1,+1,,TRUE\n');
+  assert.deepEqual(types, ['text', 'numeric', 'text', 'text', 'boolean']);
+  assert.equal(csv.split('\n').slice(1).join('|'), '"01234","123456789012345678901.10","+4912","","false"|"99999","1","+1",,"true"|');
+});
+
+test('what is ambiguous or broken is refused with its place', async () => {
+  await assert.rejects(read('a;b\nx;1,234\n'), { word: 'csv_which_number', parts: { line: 2, column: 'b', value: '1,234' } });
+  assert.match((await read('a;b\nx;1,234\n', { number: 'comma' })).csv, /"1\.234"/);
+  await assert.rejects(read('a,b\nx,01/02/2026\n'), { word: 'csv_which_date' });
+  await assert.rejects(read('a,b\n"x\ny",1\nz,"2\n'), { word: 'csv_bad_quote', parts: { line: 4, column: 2 } });
+  await assert.rejects(read('a,b\nx,1\nx,1\ny,2,3\n'), { word: 'csv_too_wide', parts: { line: 4, column: 3, count: 2 } });
+  await assert.rejects(read(Buffer.concat([Buffer.from('имя\nАнна\n'), Buffer.from([0xff])])), { word: 'csv_bad_encoding' });
+  await assert.rejects(read('PK\x03\x04'), { word: 'csv_workbook' });
+  await assert.rejects(read('a,b\n\n'), { word: 'csv_empty' });
+});
+
+test('each line that COPY counts leads to a line of the file', async () => {
+  assert.deepEqual((await read('Title\n\na,b\n"x\ny",1\n\nz,2\n')).lines, [0, 3, 4, 4, 7]);
+});
+
+test(`random cells come back as they were written, with seed ${process.env.SEED}`, () => {
+  let state = Number(BigInt.asUintN(31, BigInt(process.env.SEED)));
+  const below = (limit) => ((state = (Math.imul(state, 1103515245) + 12345) >>> 0) >>> 8) % limit;
+  const pick = (choices) => choices[below(choices.length)];
+  const many = (most, make) => Array.from({ length: below(most) }, make);
+  for (let round = 0; round < 2000; round++) {
+    const [delimiter, end] = [pick(',;\t|'), pick(['\n', '\r\n', '\r'])];
+    const cell = () => (below(5) ? many(6, () => pick([...'a я",;\t|\r\n😀'])).join('') : null);
+    const rows = many(5, () => ['x', ...many(5, cell)]);
+    const written = (value) => (value === null ? '' : /^$|["\r\n]/.test(value) || value.includes(delimiter) ? `"${value.replaceAll('"', '""')}"` : value);
+    const text = rows.map((row) => row.map(written).join(delimiter)).join(end) + pick(['', end, end + end]);
+    assert.deepEqual([...records(text, delimiter)].map(({ cells }) => cells), rows, JSON.stringify(text));
+  }
+});

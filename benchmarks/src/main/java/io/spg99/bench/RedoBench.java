@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "redo",
+        footer = "spg99 bench redo --rounds 1",
         description = "Throughput of a writer with and without the Pageserver, and how far that lags.",
         mixinStandardHelpOptions = true)
 final class RedoBench extends Benchmark {
@@ -73,7 +74,8 @@ final class RedoBench extends Benchmark {
         }
         Arrays.sort(ratios);
         System.out.printf(
-                "%d clients, scale %d, %d rounds of %d s: median ratio %.3f, largest lag at the end of a round %.1f MB%n",
+                "%d clients, scale %d, %d rounds of %d s: median ratio %.3f,"
+                        + " largest lag at the end of a round %.1f MB%n",
                 load.clients(),
                 load.scale(),
                 rounds,
@@ -82,12 +84,7 @@ final class RedoBench extends Benchmark {
                 lags.stream().mapToLong(Long::longValue).max().orElse(0) / (double) (1 << 20));
         with.api().stop(with.get("tenant"), with.get("database"));
         long began = System.nanoTime();
-        with.api()
-                .awaitDatabase(
-                        with.get("tenant"),
-                        with.get("database"),
-                        CATCH_UP_LIMIT,
-                        json -> json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+        with.api().awaitSnapshot(with.get("tenant"), with.get("database"), CATCH_UP_LIMIT);
         System.out.printf("after the stop, the snapshot of all of it took %.1f s%n", (System.nanoTime() - began) / 1e9);
     }
 

@@ -29,8 +29,9 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "storage",
-        description =
-                "Size of what object storage holds of a database after random updates, beside its live data compressed.",
+        footer = "spg99 bench storage --megabytes 100",
+        description = "Size of what object storage holds of a database after random"
+                + " updates, beside its live data compressed.",
         mixinStandardHelpOptions = true)
 final class StorageBench extends Benchmark {
 
@@ -105,16 +106,10 @@ final class StorageBench extends Benchmark {
 
     private static void stop(DevProcess dev) {
         dev.api().stop(dev.get("tenant"), dev.get("database"));
-        dev.api()
-                .awaitDatabase(
-                        dev.get("tenant"),
-                        dev.get("database"),
-                        SNAPSHOT_LIMIT,
-                        json -> !json.path("snapshot_lsn").asText().isEmpty()
-                                && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
+        dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
     }
 
-    private static TimelineId timeline(DevProcess dev) {
+    static TimelineId timeline(DevProcess dev) {
         JsonNode database = dev.api().database(dev.get("tenant"), dev.get("database"));
         return new TimelineId(database.path("timeline_id").asText());
     }
@@ -142,7 +137,8 @@ final class StorageBench extends Benchmark {
         Manifest newest = store.newest().orElseThrow();
         long live = compressed(store, newest, objects);
         System.out.printf(
-                "%s: %.1f MB in all but WAL, %.1f MB of WAL, %.1f MB of live data compressed (%.1f MB), %d layers, ratio %.2f%n",
+                "%s: %.1f MB in all but WAL, %.1f MB of WAL,"
+                        + " %.1f MB of live data compressed (%.1f MB), %d layers, ratio %.2f%n",
                 when,
                 megabytes(rest),
                 megabytes(wal),
@@ -162,7 +158,7 @@ final class StorageBench extends Benchmark {
         SnapshotReader reader = new SnapshotReader(store, manifest, noImage);
         Groups groups = new Groups();
         for (SnapshotFile file : manifest.files()) {
-            for (SnapshotFile.Run run : file.runs()) {
+            for (SnapshotFile.Run run : reader.runs(file)) {
                 if (run.layer() >= 0) {
                     reader.read(file, run.first(), run.count(), (first, count, bytes, offset) -> {
                         for (int i = 0; i < count; i++) {

@@ -29,9 +29,9 @@ public final class Ports {
     }
 
     /**
-     * Fails early, and with a better message than whoever binds the port later.
+     * Checks a port early, for a better message than a later bind would give.
      *
-     * @param port   0 for any free one
+     * @param port 0 for any free one
      * @param option the command line option it came from
      * @return the port, chosen if it was 0
      */
@@ -41,8 +41,9 @@ public final class Ports {
             socket.bind(new InetSocketAddress(host, port == 0 ? FreePort.on(InetAddress.getByName(host)) : port));
             return socket.getLocalPort();
         } catch (IOException | IllegalArgumentException e) {
-            throw new UserError("port %d is in use or not allowed: stop what uses it, or choose another with %s N"
-                    .formatted(port, option));
+            throw new UserError(
+                    "port %d is in use or not allowed: stop the program that uses it, or choose another with %s N"
+                            .formatted(port, option));
         }
     }
 }

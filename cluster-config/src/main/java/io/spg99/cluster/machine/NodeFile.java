@@ -27,13 +27,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the file of a node says of the node itself.
+ * The identity of a node, from its settings file.
  *
- * @param advertise    host at which others reach it
- * @param bind         address that its ports are bound to
- * @param safekeeper   which of the three it is, if it has that role
- * @param gateway      {@code host:port} that DSNs name; empty: that of any Gateway
- * @param settings     the whole file
+ * @param advertise the host at which other nodes reach it
+ * @param bind the address that its ports are bound to
+ * @param safekeeper its Safekeeper ID, if it has that role
+ * @param gateway the {@code host:port} in DSNs; empty for that of any Gateway
+ * @param settings the whole file
  */
 record NodeFile(
         String name,
@@ -146,7 +146,7 @@ record NodeFile(
                     .findFirst()
                     .orElseThrow(() -> wrong.apply(
                             ROLES,
-                            "has a word that is no role: %s; these are: %s"
+                            "has an unknown role: %s; the roles are: %s"
                                     .formatted(
                                             word,
                                             Role.OF_NODES.stream()
@@ -155,7 +155,7 @@ record NodeFile(
         }
         if (roles.isEmpty()) {
             throw wrong.apply(
-                    ROLES, "is not set: say what this node does, as in spg99.node.roles = [control, compute]");
+                    ROLES, "is not set: list the roles of this node, as in spg99.node.roles = [control, compute]");
         }
         return roles;
     }
@@ -164,7 +164,7 @@ record NodeFile(
         List<String> seeds = strings(all, SEEDS);
         for (String seed : seeds) {
             if (!SEED.matcher(seed).matches()) {
-                throw wrong.apply(SEEDS, "must have each as host:port: " + seed);
+                throw wrong.apply(SEEDS, "must list addresses as host:port: " + seed);
             }
         }
         return seeds;

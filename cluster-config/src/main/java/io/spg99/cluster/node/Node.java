@@ -161,8 +161,19 @@ public final class Node {
         if (settings.has(Role.PAGESERVER)) {
             PageserverRole.start(context);
         }
+        if (settings.has(Role.COMPUTE)) {
+            context.resources()
+                    .storage()
+                    .pageServices()
+                    .follower()
+                    .ifPresent(actor -> context.spawn(actor, "page-services"));
+        }
         Optional<ComputeRole> compute =
                 settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
+        if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
+            context.spawn(
+                    StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
+        }
         if (settings.has(Role.CONTROL) && tls) {
             control.startEarlyApi();
         }
@@ -212,9 +223,7 @@ public final class Node {
         journal.follow(
                 system, compute.map(ComputeRole::startSystemDatabase).orElseGet(() -> SystemDatabase.proxy(system)));
         wait.until(discovery.quorum(), "Waiting for two of the three Safekeepers.");
-        wait.until(
-                journal.systemDatabaseAvailable(),
-                "Waiting for the system database, which one of the nodes with role compute starts.");
+        wait.until(journal.systemDatabaseAvailable(), "Waiting for a compute node to start the system database.");
     }
 
     private void serveDatabases(
@@ -320,7 +329,7 @@ public final class Node {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("did not stop in order: part={} reason={}", part, e.toString());
+            LOG.warn("did not shut down cleanly: part={} reason={}", part, e.toString());
         }
     }
 }

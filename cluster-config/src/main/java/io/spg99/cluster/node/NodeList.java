@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -19,9 +20,11 @@ final class NodeList implements ClusterNodes {
     /** Members tell each other nothing of themselves but roles and a version: so a name travels as a role. */
     private static final String NAME = "name=";
 
+    private final ActorSystem<?> system;
     private final Cluster cluster;
 
     NodeList(ActorSystem<?> system) {
+        this.system = system;
         this.cluster = Cluster.get(system);
     }
 
@@ -39,6 +42,11 @@ final class NodeList implements ClusterNodes {
                 .toList();
     }
 
+    @Override
+    public CompletionStage<List<NodeStorage>> storage() {
+        return StorageReporter.askAll(system);
+    }
+
     private static ClusterNode node(Member member, boolean isUnreachable) {
         Address address = member.address();
         String host = address.getHost().orElse("");
@@ -48,7 +56,7 @@ final class NodeList implements ClusterNodes {
                 .map(role -> role.substring(NAME.length()))
                 .findFirst()
                 .orElse(host);
-        roles.removeIf(role -> role.startsWith(NAME));
+        roles.removeIf(role -> role.startsWith(NAME) || role.equals(ManifestFormats.READS_VERSION_2));
         if (roles.contains(Role.COMPUTE.word())) {
             // It says the same.
             roles.remove(Role.GENERATION.word());

@@ -68,7 +68,7 @@ class SettingsFileTest {
         assertEquals(40L << 20, all.getBytes("spg99.safekeeper.max-wal"));
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
-        assertEquals(List.of("gateway"), all.getStringList("pekko.cluster.roles"));
+        assertEquals(List.of("gateway", ManifestFormats.READS_VERSION_2), all.getStringList("pekko.cluster.roles"));
     }
 
     @Test
@@ -76,9 +76,9 @@ class SettingsFileTest {
         assertRefused(
                 "spg99.gateway.wake-timeout = 9s\nspg99.gateway.login-timeuot = 3s",
                 "line 2",
-                "spg99.gateway.login-timeuot is no setting",
+                "spg99.gateway.login-timeuot is not a setting",
                 "spg99.gateway.login-timeout?");
-        assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a time", "soon");
+        assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a duration", "soon");
         assertRefused("spg99.safekeeper.max-wal = much", "line 1", "must be a size", "much");
         assertRefused("spg99.gateway.pool.size = many", "line 1", "must be a number", "many");
         assertRefused("spg99.gateway.port = 5432", "line 1", "--gateway-port");

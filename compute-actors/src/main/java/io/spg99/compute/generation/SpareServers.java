@@ -32,7 +32,7 @@ final class SpareServers implements AutoCloseable {
     /** A new one is made when the start that used the last one is likely over. */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
 
-    /** From its launch to waiting takes some 10 ms. */
+    /** A server needs about 10 ms from its launch until it is held. */
     private static final Duration HELD_DEADLINE = Duration.ofSeconds(30);
 
     private static final Duration STOP_DEADLINE = Duration.ofSeconds(3);
@@ -104,7 +104,7 @@ final class SpareServers implements AutoCloseable {
         try {
             makeNow(image);
         } catch (IOException e) {
-            LOG.warn("no server could be made ready, the next start will be slower: directory={}", directory, e);
+            LOG.warn("cannot prepare a spare server, so the next start will be slower: directory={}", directory, e);
         }
     }
 
@@ -117,7 +117,7 @@ final class SpareServers implements AutoCloseable {
         if (waiting.get() != null) {
             return;
         }
-        // Nobody else's: what runs there is killed when it is removed.
+        // The directory must be exclusive, because removing it kills the processes that run in it.
         Path place = directory.resolve(UUID.randomUUID().toString());
         try {
             FileTree.makeOpen(directory);
@@ -163,7 +163,7 @@ final class SpareServers implements AutoCloseable {
         executor.shutdown();
         try {
             if (!executor.awaitTermination(STOP_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("a spare server is still being made: directory={}", directory);
+                LOG.warn("a spare server is still being prepared: directory={}", directory);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -36,8 +36,7 @@ final class Sql implements AutoCloseable {
         config.setMaximumPoolSize(settings.poolSize());
         config.setConnectionTimeout(settings.connectionTimeout().toMillis());
         config.setAutoCommit(true);
-        // Else the pool asks its first connection, and if that is cut just then, sets on all others for ever what it
-        // has not been told.
+        // Otherwise the pool reads this from its first connection. If that one is cut, all others get a wrong value.
         config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
         config.addDataSourceProperty("applicationName", "spg99-catalog");
         config.addDataSourceProperty("socketTimeout", "30");
@@ -73,27 +72,27 @@ final class Sql implements AutoCloseable {
         try {
             threads.execute(() -> complete(result, work));
         } catch (RejectedExecutionException e) {
-            result.completeExceptionally(new CatalogUnavailable("too many requests wait for the catalog", e));
+            result.completeExceptionally(new CatalogUnavailable("too many requests are waiting for the catalog", e));
         }
         return result;
     }
 
     private <T> void complete(CompletableFuture<T> result, Work<T> work) {
         try {
-            // Each connection that was open when the server went may be lent once more, and be found dead.
+            // After the server was lost, each pooled connection may be handed out once more and found dead.
             for (int left = connections.getMaximumPoolSize(); !result.isDone(); left--) {
                 tryOnce(result, work, left > 0);
             }
         } catch (SQLException e) {
-            result.completeExceptionally(new CatalogUnavailable("the catalog cannot be asked: " + e.getMessage(), e));
+            result.completeExceptionally(new CatalogUnavailable("the catalog is unavailable: " + e.getMessage(), e));
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
         }
     }
 
-    /** Leaves {@code result} open if the connection was lost before anything can have been written, and {@code again} says so. */
+    /** Leaves {@code result} incomplete if {@code again} is set and the connection was lost before any write. */
     private <T> void tryOnce(CompletableFuture<T> result, Work<T> work, boolean again) throws SQLException {
-        // What is not committed when it is closed is rolled back by the pool, which sets autocommit again, too.
+        // At close, the pool rolls back uncommitted work and restores autocommit.
         try (Connection connection = connections.getConnection()) {
             T value;
             try {

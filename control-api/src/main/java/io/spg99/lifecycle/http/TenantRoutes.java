@@ -67,7 +67,7 @@ final class TenantRoutes {
         });
     }
 
-    /** Creates it, or finds it there: who repeats this gets no error. */
+    /** Creates the tenant unless it exists, so that a repeat is not an error. */
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {
         String name = request.name("tenant");
         return changes.submit(
@@ -120,7 +120,7 @@ final class TenantRoutes {
 
     private static <T> T orNotFound(Optional<T> tenant) {
         return tenant.orElseThrow(
-                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are"));
+                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants"));
     }
 
     private CompletionStage<HttpResponse> credentials(ApiRequest request) {
@@ -148,11 +148,14 @@ final class TenantRoutes {
                         }));
     }
 
-    /** Not waited for; what fails here is done by the Reconciler at the next start. */
+    /** Does not wait. If it fails, the Reconciler completes the deletion at the next start. */
     private void deleteDatabase(String databaseId) {
         databases.delete(databaseId, true).whenComplete((reply, failure) -> {
             if (failure != null) {
-                LOG.warn("deletion not started: database={} reason={}", databaseId, failure.getMessage());
+                LOG.warn(
+                        "cannot start the deletion of a database: database={} reason={}",
+                        databaseId,
+                        failure.getMessage());
             }
         });
     }

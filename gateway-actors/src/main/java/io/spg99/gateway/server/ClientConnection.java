@@ -36,11 +36,11 @@ final class ClientConnection {
     private static final SqlError TOO_LATE = new SqlError(
             "57014",
             "canceling authentication due to timeout",
-            "The login was not complete in time. Look whether the client, or the way to here, is overloaded, and retry.");
+            "The login did not finish in time. Check whether the client or the network is overloaded, and retry.");
 
     final GatewayContext gateway;
     final Channel channel;
-    /** As they were when it began: the password check may be bound to them. */
+    /** The certificates at the time of the accept, because channel binding depends on them. */
     final TlsContexts tls;
     /** For the log. */
     final String id;
@@ -89,7 +89,7 @@ final class ClientConnection {
         return encryption;
     }
 
-    /** The password was right. False if there is no room for another logged-in connection. */
+    /** Called after a correct password. Returns false if the limit of logged-in connections is reached. */
     boolean loggedIn() {
         loginTimeout.cancel(false);
         leave();
@@ -128,7 +128,7 @@ final class ClientConnection {
         return closing || !channel.isActive();
     }
 
-    /** Tells the client, then closes. The first call counts. Logged here, once. */
+    /** Logs the error, sends it to the client and closes. Only the first call has an effect. */
     void fatal(SqlError error) {
         if (closing) {
             return;
@@ -151,7 +151,9 @@ final class ClientConnection {
                     error.sqlState(),
                     error.message(),
                     channel.remoteAddress(),
-                    before.getAsInt() == 0 ? "" : ", and " + before.getAsInt() + " times more since it was last told");
+                    before.getAsInt() == 0
+                            ? ""
+                            : ", repeated " + before.getAsInt() + " times since it was last logged");
         }
     }
 

@@ -147,7 +147,7 @@ final class SqlRoutes {
                                 request.path("database"),
                                 Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
                         .orElseThrow(() ->
-                                ApiError.notFound("there is no such tenant: GET /v2/tenants lists those there are")))
+                                ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
                 .exceptionallyCompose(failure -> refuse(request, failure));
     }
 

@@ -97,7 +97,7 @@ final class RemoteBench extends Benchmark {
             description =
                     "Instead of the rows, run TPC-B for this long (default: ${FALLBACK-VALUE}) in the first of the"
                             + " states, on a database four times the compute's cache limit, and print the"
- + " snapshot lag.")
+                            + " snapshot lag.")
     private @Nullable Double tpcbMinutes;
 
     /** By {@link RemoteState#platform}. */

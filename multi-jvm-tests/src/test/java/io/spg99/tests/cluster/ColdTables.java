@@ -17,10 +17,16 @@ final class ColdTables {
 
     private static final int TABLES = 100;
 
-    /** Three blocks, and too few rows for an automatic ANALYZE, which would read them. */
+    /**
+     * Each row has a block of its own. Layers are read in groups of eight blocks, so a smaller table could arrive with
+     * its neighbour. There are too few rows for an automatic ANALYZE, which would read them.
+     */
     private static final int ROWS = 24;
 
     private static final String TEXT = "repeat(md5(%d || '-' || id), 25)";
+
+    private static final String CREATE =
+            "CREATE TABLE cold%d WITH (fillfactor = 10) AS SELECT id, %s AS text FROM generate_series(1, %d) id;";
 
     private final String url;
     private final String user;
@@ -36,8 +42,7 @@ final class ColdTables {
     void create() throws SQLException {
         StringBuilder script = new StringBuilder();
         for (int table = 0; table < TABLES; table++) {
-            script.append("CREATE TABLE cold%d AS SELECT id, %s AS text FROM generate_series(1, %d) id;"
-                    .formatted(table, TEXT.formatted(table), ROWS));
+            script.append(CREATE.formatted(table, TEXT.formatted(table), ROWS));
         }
         try (Connection connection = DriverManager.getConnection(url, user, password);
                 Statement statement = connection.createStatement()) {

@@ -25,9 +25,6 @@ final class ColdTables {
 
     private static final String TEXT = "repeat(md5(%d || '-' || id), 25)";
 
-    private static final String CREATE =
-            "CREATE TABLE cold%d WITH (fillfactor = 10) AS SELECT id, %s AS text FROM generate_series(1, %d) id;";
-
     private final String url;
     private final String user;
     private final String password;
@@ -42,7 +39,9 @@ final class ColdTables {
     void create() throws SQLException {
         StringBuilder script = new StringBuilder();
         for (int table = 0; table < TABLES; table++) {
-            script.append(CREATE.formatted(table, TEXT.formatted(table), ROWS));
+            script.append(
+                    "CREATE TABLE cold%d WITH (fillfactor = 10) AS SELECT id, %s AS text FROM generate_series(1, %d) id;"
+                            .formatted(table, TEXT.formatted(table), ROWS));
         }
         try (Connection connection = DriverManager.getConnection(url, user, password);
                 Statement statement = connection.createStatement()) {

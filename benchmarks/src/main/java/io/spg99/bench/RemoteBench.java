@@ -150,7 +150,7 @@ final class RemoteBench extends Benchmark {
             int times = EnumSet.of(Row.TRIPS, Row.SELECT, Row.CRASH).contains(row) ? Math.ceilDiv(rounds, 3) : rounds;
             for (int round = 1; round <= times; round++) {
                 for (RemoteState state : row == Row.TRIPS ? overBucket : all) {
-                    Result result = work.measure(row, state, database(state), round / (times + 1.0));
+                    Result result = work.measure(row, state, database(state));
                     report.add(row, state, result);
                     if (trace) {
                         result.requests().forEach(request -> System.out.println(request.describe(result.began())));

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.LongStream;
 
 /** The measurements of {@link RemoteBench}. Each one finds the database asleep and leaves it asleep. */
@@ -46,6 +47,9 @@ final class RemoteWork {
     private final Duration delay;
     private final Duration load;
 
+    /** Each measurement reads other rows, because a wake fetches in advance what the last one has read. */
+    private final Random keys = new Random(1);
+
     /** @param load the length of each run of pgbench */
     RemoteWork(FarBucket bucket, Duration delay, Duration load) {
         this.bucket = bucket;
@@ -53,8 +57,7 @@ final class RemoteWork {
         this.load = load;
     }
 
-    /** @param place between 0 and 1: where in the table the row {@link Row#WAKE} reads */
-    Result measure(Row row, RemoteState state, RemoteDatabase database, double place)
+    Result measure(Row row, RemoteState state, RemoteDatabase database)
             throws IOException, SQLException, InterruptedException {
         bucket.clearLog();
         if (row == Row.CRASH) {
@@ -68,12 +71,12 @@ final class RemoteWork {
         Result result = switch (row) {
             case TRIPS -> roundTrips(database);
             case FIRST -> wake(database, "SELECT 1");
-            case WAKE -> wake(database, balance + (int) (database.rows() * place));
+            case WAKE -> wake(database, balance + (1 + keys.nextLong(database.rows())));
             case KEYS ->
                 afterWake(
                         database,
-                        "SELECT sum((%s g * 29989 %% %d + 1)) FROM generate_series(1, 100) g"
-                                .formatted(balance, database.rows()));
+                        "SELECT sum((%s (g * 29989 + %d) %% %d + 1)) FROM generate_series(1, 100) g"
+                                .formatted(balance, keys.nextLong(database.rows()), database.rows()));
             case SCAN -> afterWake(database, "SELECT sum(abalance) FROM pgbench_accounts");
             case SELECT -> selectOnly(database);
             case CRASH -> crash(database);

@@ -183,6 +183,24 @@ class PageCacheTest {
     }
 
     @Test
+    void givenAFullDisk_whenReading_thenTheBucketAnswersAndNoPartOfAChunkStays() throws IOException {
+        StoredObject layer = bucket.addLayer(ONE, 2 * Chunk.SIZE);
+        Path timeline = Files.createDirectory(directory.resolve(ONE.value()));
+        // These are the names of the next two temporary files. Writing to the device fails with ENOSPC.
+        for (String name : List.of("new-1", "new-2")) {
+            Files.createSymbolicLink(timeline.resolve(name), Path.of("/dev/full"));
+        }
+
+        read(all(layer));
+
+        try (Stream<Path> left = Files.list(timeline)) {
+assertEquals(List.of(), left.toList());
+}
+        assertEquals(2, read(all(layer)));
+        assertEquals(0, read(all(layer)));
+    }
+
+    @Test
     void givenADatabaseLargerThanTheCache_whenItIsScanned_thenASmallOneStaysCached() throws IOException {
         StoredObject small = bucket.addLayer(OTHER, 2 * Chunk.SIZE);
         StoredObject large = bucket.addLayer(ONE, (CHUNKS + 2) * Chunk.SIZE);

@@ -149,7 +149,11 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 lookSoon();
             }
             case Failed failed -> {
-                getContext().getLog().info("cannot query or record the control nodes, will retry: {}", failed.cause().toString());
+                getContext()
+                        .getLog()
+                        .info(
+                                "cannot query or record the control nodes, will retry: {}",
+                                failed.cause().toString());
                 lookSoon();
             }
         }

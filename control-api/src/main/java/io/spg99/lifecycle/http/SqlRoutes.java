@@ -146,8 +146,8 @@ final class SqlRoutes {
                                 credentials.password(),
                                 request.path("database"),
                                 Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
-                        .orElseThrow(() ->
-                                ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
+                        .orElseThrow(
+                                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
                 .exceptionallyCompose(failure -> refuse(request, failure));
     }
 

@@ -183,7 +183,9 @@ final class Refill extends AbstractBehavior<Refill.Message> {
         if (found == null) {
             getContext()
                     .getLog()
-                    .info("cannot list the timelines of the other Safekeepers, will retry: {}", String.valueOf(scanned.failure()));
+                    .info(
+                            "cannot list the timelines of the other Safekeepers, will retry: {}",
+                            String.valueOf(scanned.failure()));
             timers.startSingleTimer(Tick.SCAN, SCAN_SOON);
             return;
         }

@@ -194,8 +194,8 @@ class PageCacheTest {
         read(all(layer));
 
         try (Stream<Path> left = Files.list(timeline)) {
-assertEquals(List.of(), left.toList());
-}
+            assertEquals(List.of(), left.toList());
+        }
         assertEquals(2, read(all(layer)));
         assertEquals(0, read(all(layer)));
     }

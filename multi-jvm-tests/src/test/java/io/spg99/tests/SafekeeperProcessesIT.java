@@ -98,7 +98,9 @@ class SafekeeperProcessesIT {
     }
 
     /** One scenario, because a platform of four JVMs takes seconds to start. */
+    /** With {@code -Pall}, {@code DevContractIT} and {@code ClusterIT} also kill everything under a ledger. */
     @Test
+    @LongRunning
     void givenALedger_whenTheRestOrEverythingDies_thenNothingAcknowledgedIsMissing() throws Exception {
         Ledger ledger;
         try (DevProcess dev = startEverything()) {

@@ -29,9 +29,10 @@ public abstract class ForwardingObjectStore implements ObjectStore {
         return next.open(key);
     }
 
+    /** Calls {@link #read(List)}, so that a subclass needs to change only that. */
     @Override
     public byte[] read(String key, long offset, int length) throws IOException {
-        return next.read(key, offset, length);
+        return read(List.of(new ObjectRange(key, offset, length))).getFirst();
     }
 
     @Override

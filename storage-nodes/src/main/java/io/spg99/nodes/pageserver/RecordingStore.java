@@ -38,11 +38,6 @@ final class RecordingStore extends ForwardingObjectStore {
     }
 
     @Override
-    public byte[] read(String key, long offset, int length) throws IOException {
-        return read(List.of(new ObjectRange(key, offset, length))).getFirst();
-    }
-
-    @Override
     public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
         List<byte[]> parts = super.read(ranges);
         for (int i = 0; i < ranges.size(); i++) {

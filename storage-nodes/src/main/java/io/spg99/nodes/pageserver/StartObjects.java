@@ -75,7 +75,7 @@ final class StartObjects {
         SnapshotStore store = new SnapshotStore(recording, timeline);
         Manifest manifest = store.read(name);
         SnapshotReader reader = new SnapshotReader(store, manifest, images.files(manifest.image()));
-        SoftBasebackup.readStart(reader, List.of());
+        SoftBasebackup.readStart(reader);
         HotBlocks lists = new HotBlocks(recording, timeline);
         Optional<String> prewarmList = lists.newestKey();
         List<BlockRange> blocks = candidates(manifest, readAtLastStart(lists, prewarmList));

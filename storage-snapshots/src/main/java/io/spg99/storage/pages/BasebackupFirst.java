@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 final class BasebackupFirst extends ForwardingObjectStore {
 
     /** The copies are then dropped, because a node may have a thousand running generations. */
-    private static final Duration KEPT = Duration.ofSeconds(10);
+    private static final Duration KEPT = Duration.ofSeconds(5);
 
     private volatile Basebackup copies;
 
@@ -35,11 +35,6 @@ final class BasebackupFirst extends ForwardingObjectStore {
     public InputStream open(String key) throws IOException {
         Optional<byte[]> copy = copies.object(key);
         return copy.isPresent() ? new ByteArrayInputStream(copy.get()) : super.open(key);
-    }
-
-    @Override
-    public byte[] read(String key, long offset, int length) throws IOException {
-        return read(List.of(new ObjectRange(key, offset, length))).getFirst();
     }
 
     @Override

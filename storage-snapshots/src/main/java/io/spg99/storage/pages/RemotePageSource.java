@@ -87,11 +87,9 @@ public final class RemotePageSource implements PageSource {
             }
         }
         HotBlocks lists = new HotBlocks(objects, timeline);
-        return new Start(
-                objects,
-                store,
-                snapshot,
-                basebackup.isStartObject() ? () -> lists.read(basebackup.prewarmList()) : lists::newest);
+        // The result must not refer to the basebackup, because a generation may keep it for as long as it runs.
+        Optional<String> list = basebackup.prewarmList();
+        return new Start(objects, store, snapshot, basebackup.isStartObject() ? () -> lists.read(list) : lists::newest);
     }
 
     @Override
@@ -141,11 +139,6 @@ public final class RemotePageSource implements PageSource {
                             service -> new ByteArrayInputStream(service.object(timeline, key)),
                             () -> bucket.open(key))
                     : bucket.open(key);
-        }
-
-        @Override
-        public byte[] read(String key, long offset, int length) throws IOException {
-            return read(List.of(new ObjectRange(key, offset, length))).getFirst();
         }
 
         @Override

@@ -72,14 +72,12 @@ public record SoftBasebackup(
     }
 
     /**
-     * Makes the reads of object storage that a start on this snapshot makes before PostgreSQL runs, then reads
-     * {@code blocks}, and discards all results. It skips blocks that the snapshot does not have, and does not need the
-     * base image.
+     * Makes the reads of object storage that a start on this snapshot makes before PostgreSQL runs, and discards
+     * their results. It does not need the base image.
      */
-    public static void readStart(SnapshotReader snapshot, List<BlockRange> blocks) throws IOException {
+    public static void readStart(SnapshotReader snapshot) throws IOException {
         readAhead(snapshot);
         snapshot.touch(storedStartFiles(snapshot.manifest()));
-        readBlocks(snapshot, blocks);
     }
 
     /** Reads and discards those of the blocks that are in layers. */

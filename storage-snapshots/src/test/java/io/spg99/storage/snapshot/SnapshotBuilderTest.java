@@ -429,8 +429,11 @@ class SnapshotBuilderTest {
             assertEquals(-1, Files.mismatch(data.resolve(path), pgdata.resolve(path)), path);
         }
         CountingStore recorded = new CountingStore(objects);
-        SoftBasebackup.readStart(
-                new SnapshotReader(new SnapshotStore(recorded, BASE.timeline()), manifest, root.resolve("no image")),
+        SnapshotReader recording =
+                new SnapshotReader(new SnapshotStore(recorded, BASE.timeline()), manifest, root.resolve("no image"));
+        SoftBasebackup.readStart(recording);
+        SoftBasebackup.readBlocks(
+                recording,
                 List.of(
                         new BlockRange(RelationFile.parse("base/5/1259").orElseThrow(), 10, 50),
                         new BlockRange(RelationFile.parse("base/5/2619").orElseThrow(), 3, 1),

@@ -114,11 +114,6 @@ public final class PageCache extends ForwardingObjectStore {
         cache.removeTimeline(timeline);
     }
 
-    @Override
-    public byte[] read(String key, long offset, int length) throws IOException {
-        return read(List.of(new ObjectRange(key, offset, length))).getFirst();
-    }
-
     /** Everything that is missing is requested at once, so a call waits for one round trip to the bucket. */
     @Override
     public List<byte[]> read(List<ObjectRange> ranges) throws IOException {

@@ -97,8 +97,10 @@ class SafekeeperProcessesIT {
         return ledger;
     }
 
-    /** One scenario, because a platform of four JVMs takes seconds to start. */
-    /** With {@code -Pall}, {@code DevContractIT} and {@code ClusterIT} also kill everything under a ledger. */
+    /**
+     * One scenario, because a platform of four JVMs takes seconds to start. With {@code -Pall}, {@code DevContractIT} and
+     * {@code ClusterIT} kill everything under a ledger.
+     */
     @Test
     @LongRunning
     void givenALedger_whenTheRestOrEverythingDies_thenNothingAcknowledgedIsMissing() throws Exception {

@@ -153,7 +153,12 @@ class PageCacheTest {
                 case 0 -> Files.delete(file);
                 case 1 -> open.setLength(random.nextLong(open.length() + 1));
                 case 2 -> open.setLength(open.length() / ChunkFile.size(2 * 8192) * ChunkFile.size(8192));
-                case 3 -> Files.move(files.getFirst(), file, StandardCopyOption.REPLACE_EXISTING);
+                case 3 -> {
+                    // A larger file would take space that the cache cannot know of.
+                    if (Files.size(files.getFirst()) <= open.length()) {
+                        Files.move(files.getFirst(), file, StandardCopyOption.REPLACE_EXISTING);
+                    }
+                }
                 case 4 -> {
                     for (long at = 0; at < open.length(); at += 1 + random.nextInt(20_000)) {
                         open.seek(at);

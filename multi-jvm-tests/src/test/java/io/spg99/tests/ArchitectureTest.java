@@ -58,9 +58,12 @@ class ArchitectureTest {
                     ""),
             new MavenModule(
                     "storage-clients",
-                    "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver",
+                    "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver storage.history",
                     "postgres-runtime"),
-            new MavenModule("storage-snapshots", "storage.snapshot storage.readthrough storage.pages", STORAGE),
+            new MavenModule(
+                    "storage-snapshots",
+                    "storage.snapshot storage.readthrough storage.pages storage.retention",
+                    STORAGE),
             new MavenModule("storage-nodes", "nodes..", STORAGE + " pg-wire"),
             new MavenModule("compute-actors", "compute..", STORAGE),
             new MavenModule("pg-wire", "gateway.wire", ""),

@@ -2,8 +2,10 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
@@ -67,6 +69,7 @@ record LiveStatus(
                 Optional.of(enforced ? "cgroup" : "settings"),
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
-                tunables.maxProfileChosen());
+                tunables.maxProfileChosen(),
+                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)));
     }
 }

@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.storage.wal.TimelineId;
+import java.util.Optional;
 
 /**
  * What a database is made as.
@@ -10,6 +12,7 @@ import io.spg99.storage.wal.TimelineId;
  * @param tenant     the owner's name
  * @param roleName   the owner's {@code pg_user}
  * @param timelineId as {@link TimelineId}; a plain string, so that the journal's form depends on no other module
+ * @param from       present for a branch
  */
 public record DatabaseSpec(
         String databaseId,
@@ -19,17 +22,35 @@ public record DatabaseSpec(
         String roleName,
         Profile size,
         String timelineId,
-        Tunables tunables) {
+        Tunables tunables,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Copy> from) {
+
+    /** An empty database. */
+    public DatabaseSpec(
+            String databaseId,
+            String name,
+            String tenantId,
+            String tenant,
+            String roleName,
+            Profile size,
+            String timelineId,
+            Tunables tunables) {
+        this(databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.empty());
+    }
+
+    public DatabaseSpec withTimeline(String changed) {
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, changed, tunables, from);
+    }
 
     public TimelineId timeline() {
         return new TimelineId(timelineId);
     }
 
     public DatabaseSpec withSize(Profile changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, changed, timelineId, tunables);
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, changed, timelineId, tunables, from);
     }
 
     public DatabaseSpec with(Tunables changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, timelineId, changed);
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, timelineId, changed, from);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.gateway.login.PoolMode;
@@ -61,7 +62,8 @@ public record DatabaseView(
         Optional<String> profileEnforcement,
         PoolMode poolMode,
         Boolean minProfileChosen,
-        Boolean maxProfileChosen)
+        Boolean maxProfileChosen,
+        @JsonUnwrapped HistoryView history)
         implements LifecycleMessage {
 
     public DatabaseView {
@@ -69,6 +71,78 @@ public record DatabaseView(
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
+    }
+
+    /** With the default retention, and nothing known of its history. */
+    public DatabaseView(
+            String id,
+            String name,
+            String tenant,
+            Profile size,
+            String state,
+            String timelineId,
+            int generation,
+            Optional<String> workerId,
+            Instant createdAt,
+            Optional<Instant> lastUsedAt,
+            int activeConnections,
+            int currentScale,
+            int targetScale,
+            Profile currentProfile,
+            Profile targetProfile,
+            Optional<Profile> candidateProfile,
+            String scaleState,
+            boolean freezeNewCheckouts,
+            Optional<String> scaleFailureReason,
+            String idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            Optional<String> lastError,
+            Optional<Long> storageBytes,
+            Optional<String> walLsn,
+            Optional<String> snapshotLsn,
+            Optional<String> scaleReason,
+            Optional<String> autoscaleDecision,
+            Optional<String> profileEnforcement,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen) {
+        this(
+                id,
+                name,
+                tenant,
+                size,
+                state,
+                timelineId,
+                generation,
+                workerId,
+                createdAt,
+                lastUsedAt,
+                activeConnections,
+                currentScale,
+                targetScale,
+                currentProfile,
+                targetProfile,
+                candidateProfile,
+                scaleState,
+                freezeNewCheckouts,
+                scaleFailureReason,
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                lastError,
+                storageBytes,
+                walLsn,
+                snapshotLsn,
+                scaleReason,
+                autoscaleDecision,
+                profileEnforcement,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                HistoryView.of(Retention.DEFAULT, Optional.empty()));
     }
 
     /** The limits count as chosen if they differ from each other. */
@@ -176,7 +250,8 @@ public record DatabaseView(
                 Optional.empty(),
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
-                tunables.maxProfileChosen());
+                tunables.maxProfileChosen(),
+                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)));
     }
 
     /** {@code scale_state} when no change of profile is under way. */

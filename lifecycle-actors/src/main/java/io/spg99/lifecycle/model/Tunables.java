@@ -19,7 +19,9 @@ public record Tunables(
         Profile maxProfile,
         PoolMode poolMode,
         Boolean minProfileChosen,
-        Boolean maxProfileChosen) {
+        Boolean maxProfileChosen,
+
+        Retention retention) {
 
     public Tunables {
         // Events that are older than it have none.
@@ -27,6 +29,32 @@ public record Tunables(
         // Earlier releases did not store who set the limits. Their defaults were always equal.
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
+        retention = Objects.requireNonNullElse(retention, Retention.DEFAULT);
+    }
+
+    /** With the default retention. */
+    public Tunables(
+            Duration idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen) {
+        this(
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                Retention.DEFAULT);
+    }
+
+    public Tunables with(Retention changed) {
+        return new Tunables(
+                idleTimeout, autoscale, minProfile, maxProfile, poolMode, minProfileChosen, maxProfileChosen, changed);
     }
 
     /** The limits count as chosen if they differ from each other. */

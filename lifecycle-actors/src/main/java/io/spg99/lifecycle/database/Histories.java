@@ -1,0 +1,28 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.storage.wal.Lsn;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Port: the histories of the cluster's databases, by database id. A stage fails if the actor cannot be reached in time. */
+public interface Histories {
+
+    /** Finds a moment, and archives the WAL up to it. It does not wake the database. */
+    CompletionStage<HistoryReply> locate(String databaseId, Moment moment);
+
+    /**
+     * Returns the window, the restores and the notable commits. It does not wake the database.
+     *
+     * @param before lists only commits whose {@code before_lsn} is lower
+     * @param limit the most commits to list
+     */
+    CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit);
+
+    /**
+     * Replaces the database's contents. It is answered when clients can no longer see the old contents, or, if that
+     * takes long, with a view that says {@code restoring}. A restore that fails is a conflict, and changes nothing.
+     */
+    CompletionStage<DatabaseReply> restore(String databaseId, Copy from);
+}

@@ -1,0 +1,25 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.model.Source;
+import java.time.Instant;
+
+/** What a Database actor answers to a question about its history. */
+public sealed interface HistoryReply extends LifecycleMessage {
+
+    record Located(Source source) implements HistoryReply {}
+
+    record Shown(History history) implements HistoryReply {}
+
+    /** The moment is not in the window, whose ends the other fields give. */
+    record Outside(Instant earliest, String earliestLsn, Instant latest, String latestLsn) implements HistoryReply {}
+
+    /** The database's state forbids it; the caller must change something first. */
+    record Conflict(String message) implements HistoryReply {}
+
+    record NotFound() implements HistoryReply {}
+
+    /** The same request may succeed in a moment. */
+    record Unavailable(String message) implements HistoryReply {}
+}

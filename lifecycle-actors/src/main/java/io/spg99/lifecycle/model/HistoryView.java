@@ -1,0 +1,57 @@
+package io.spg99.lifecycle.model;
+
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The fields of a {@link DatabaseView} that concern its history.
+ *
+ * @param parent the name that the database had from which this one was branched; it may have been deleted
+ * @param branchedAt the parent's moment at which this branch was made or last reset
+ * @param branchedLsn the same as a position in the parent's WAL
+ * @param historyRetention as {@link Retention#formatHistory}
+ * @param archivedAt object storage has every commit that was acknowledged before this time
+ * @param archivedLsn where the WAL in object storage ends
+ * @param historyBytes the part of {@code storage_bytes} that only the history needs
+ * @param restoring a restore or a recovery is in progress
+ * @param historyDueAt when the database's actor next has to archive, delete or restore something
+ */
+@JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+public record HistoryView(
+        Optional<String> parent,
+        Optional<String> parentId,
+        Optional<Instant> branchedAt,
+        Optional<String> branchedLsn,
+        String historyRetention,
+        Optional<Instant> expiresAt,
+        Optional<Instant> archivedAt,
+        Optional<String> archivedLsn,
+        Optional<Long> historyBytes,
+        Boolean restoring,
+        Optional<Instant> historyDueAt) {
+
+    public HistoryView {
+        // Earlier releases wrote views without these fields.
+        historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
+        restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Of a database of which nothing is known but what it was asked to be. */
+    public static HistoryView of(Retention retention, Optional<Source> from) {
+        return new HistoryView(
+                from.map(Source::databaseName),
+                from.map(Source::databaseId),
+                from.flatMap(Source::at),
+                Optional.empty(),
+                retention.formatHistory(),
+                retention.expiresAt(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty());
+    }
+}

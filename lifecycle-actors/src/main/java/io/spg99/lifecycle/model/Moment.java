@@ -1,0 +1,21 @@
+package io.spg99.lifecycle.model;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.Optional;
+
+/** A point in a database's history, as a user names it: a time, an LSN, or now if it has neither. */
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
+public record Moment(Optional<Instant> time, Optional<Lsn> lsn) {
+
+    public static final Moment NOW = new Moment(Optional.empty(), Optional.empty());
+
+    public static Moment at(Instant time) {
+        return new Moment(Optional.of(time), Optional.empty());
+    }
+
+    public static Moment at(Lsn lsn) {
+        return new Moment(Optional.empty(), Optional.of(lsn));
+    }
+}

@@ -1,0 +1,27 @@
+package io.spg99.lifecycle.model;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * How long a database and its history are kept.
+ *
+ * @param history how far back the database can be branched or restored
+ * @param expiresAt when the database is deleted
+ */
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
+public record Retention(Duration history, Optional<Instant> expiresAt) {
+
+    public static final Duration LONGEST_HISTORY = Duration.ofDays(35);
+
+    public static final Retention DEFAULT = new Retention(Duration.ofDays(1), Optional.empty());
+
+    /** Returns {@link #history} as the API shows it. */
+    public String formatHistory() {
+        return history.isZero()
+                ? "0"
+                : history.toSeconds() % 86_400 == 0 ? history.toDays() + "d" : IdleTimeout.format(history);
+    }
+}

@@ -1,0 +1,24 @@
+package io.spg99.lifecycle.model;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A moment of a database that was found in its history, and whose WAL is in object storage. A branch or a restore is
+ * made from it.
+ *
+ * @param base of the timeline that the database had at that moment
+ * @param limit the result has no record that ends after this position
+ * @param time if present, the result ends before the first commit that is later
+ * @param at the moment to show to people; empty if it was given as an LSN
+ */
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
+public record Source(
+        String databaseId,
+        String databaseName,
+        StoredBase base,
+        Lsn limit,
+        Optional<Instant> time,
+        Optional<Instant> at) {}

@@ -1,0 +1,27 @@
+package io.spg99.lifecycle.model;
+
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+
+/** A {@link Base} as the journal and the catalog store it, so that their form depends on no other module. */
+@SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
+public record StoredBase(
+        String timelineId, String image, long systemIdentifier, int segmentSize, Lsn start, byte[] firstWal) {
+
+    public static StoredBase of(Base base) {
+        TimelineBase timeline = base.timeline();
+        return new StoredBase(
+                timeline.timeline().value(),
+                base.image(),
+                timeline.systemIdentifier(),
+                timeline.segmentSize(),
+                timeline.start(),
+                timeline.firstWal());
+    }
+
+    public Base toBase() {
+        return new Base(
+                image, new TimelineBase(new TimelineId(timelineId), systemIdentifier, segmentSize, start, firstWal));
+    }
+}

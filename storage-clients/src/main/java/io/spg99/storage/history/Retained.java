@@ -1,0 +1,15 @@
+package io.spg99.storage.history;
+
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * What object storage holds of a timeline after a collection.
+ *
+ * @param earliest the earliest position at which it can still be cut
+ * @param storedBytes all of its objects
+ * @param liveBytes the part of that which its newest state needs
+ * @param again when the next collection could delete more if nothing is written; empty if never
+ */
+public record Retained(Lsn earliest, long storedBytes, long liveBytes, Optional<Instant> again) {}

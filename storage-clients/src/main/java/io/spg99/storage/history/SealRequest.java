@@ -1,0 +1,43 @@
+package io.spg99.storage.history;
+
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Asks for a new timeline that holds the committed state of another one at some moment. Everything that a seal reads is
+ * in object storage. A repeated request for the same {@code timeline} returns the result of the first.
+ *
+ * @param timeline the new timeline
+ * @param image the key of the source's base image
+ * @param notBefore the new timeline's WAL begins at or after this position, and always after the cut
+ */
+public record SealRequest(
+        TimelineId timeline,
+        String image,
+        TimelineBase source,
+        Cut cut,
+        Lsn notBefore,
+        Contents contents,
+        TimelineOwner owner) {
+
+    /**
+     * Where the source's WAL is cut. The new timeline has the records that end at or before the cut.
+     *
+     * @param archived the seal is refused if the archive ends before this position
+     * @param lsn the latest position of the cut; empty for the end of the archive
+     * @param time if present, the cut is before the first commit that is later
+     */
+    public record Cut(Lsn archived, Optional<Lsn> lsn, Optional<Instant> time) {}
+
+    /** What happens to the things that must not exist twice. */
+    public enum Contents {
+        /** A restore or a recovery keeps passwords and prepared transactions. */
+        UNCHANGED,
+        /** A branch rolls prepared transactions back, and its roles lose their passwords. */
+        BRANCH,
+        BRANCH_WITH_PASSWORDS
+    }
+}

@@ -1,0 +1,28 @@
+package io.spg99.storage.history;
+
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A timeline that a seal has made. Its first snapshot is published, and no Safekeeper knows it yet.
+ *
+ * @param cut the end of the last record of the source that it has
+ * @param lastCommitAt the time of the source's latest commit before the cut; empty if that is not known
+ * @param preparedTransactions the identifiers of the first 100 prepared transactions that it has kept
+ * @param storedBytes what object storage holds of the new timeline alone
+ */
+public record Sealed(
+        String image,
+        TimelineBase base,
+        Lsn cut,
+        Optional<Instant> lastCommitAt,
+        List<String> preparedTransactions,
+        long storedBytes) {
+
+    public Sealed {
+        preparedTransactions = List.copyOf(preparedTransactions);
+    }
+}

@@ -83,7 +83,7 @@ final class Autoscaling {
                 load,
                 actor.services().profiles().apply(database.runningProfile()),
                 waitingClients,
-                storage.known(database).storedBytes(),
+                storage.storedBytes(database),
                 actor.now());
         if (statisticsDue) {
             computes.tellWriter(GenerationCommand.Measure.INSTANCE);

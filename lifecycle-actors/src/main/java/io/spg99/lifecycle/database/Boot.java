@@ -12,6 +12,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
+import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Duration;
@@ -75,6 +76,9 @@ final class Boot {
      * incarnation of it, or to a Safekeeper.
      */
     private int skipped;
+
+    /** The number of the last promises that were requested ahead, if the quorum could not be reached; otherwise 0. */
+    private int unansweredAhead;
 
     /** Measures the wake from its request on, over all attempts. */
     private Optional<ColdStarts.Wake> wake = Optional.empty();
@@ -149,11 +153,19 @@ final class Boot {
         ahead = Optional.empty();
     }
 
+    /** Like {@link #forgetAll}, for a new timeline on which no number was promised. */
+    void forgetTimeline() {
+        forgetAll();
+        skipped = 0;
+    }
+
     // ---- a number and its promises ------------------------------------------------------------------------------
 
-    /** An earlier incarnation of the actor may have requested promises for the number after its last generation. */
-    void mayHaveSkipped() {
-        skipped = 1;
+    /** An earlier incarnation of the actor may have requested promises for numbers after its last generation. */
+    void mayHaveSkipped(Existing database) {
+        int promised =
+                database.measures().archive().map(Measures.Archive::promised).orElse(0);
+        skipped = Math.max(1, promised + 1 - database.nextGeneration());
     }
 
     Step.Go start(Existing database, String reason) {
@@ -217,10 +229,32 @@ final class Boot {
                 && last.generation() == database.generation()
                 && database.lifecycle() == Lifecycle.STOPPED
                 && skipped == 0) {
-            skipped = 1;
-            ahead = Optional.of(new Ahead(database.nextGeneration(), Optional.empty()));
-            quorum.prepare(database, database.nextGeneration());
+            prepareAhead(database);
         }
+    }
+
+    /**
+     * Requests promises for an unused number, which also tells where the WAL of a sleeping database ends. If another
+     * incarnation uses that number too, the Safekeepers promise it to only one of them.
+     */
+    void prepareAhead(Existing database) {
+        int generation = database.nextGeneration() + skipped;
+        // Every number that is skipped costs the next start a file, so an outage must not use up one for each try.
+        if (unansweredAhead == generation - 1 && skipped > 0) {
+            generation--;
+        } else {
+            skipped++;
+        }
+        ahead = Optional.of(new Ahead(generation, Optional.empty()));
+        quorum.prepare(database, generation);
+    }
+
+    Optional<QuorumReply.Prepared> promisesAhead() {
+        return ahead.flatMap(Ahead::prepared);
+    }
+
+    boolean awaitsPromisesAhead() {
+        return ahead.isPresent() && promisesAhead().isEmpty();
     }
 
     /** Returns true if these were the promises requested ahead. A refilled Safekeeper has taken a later number. */
@@ -233,10 +267,20 @@ final class Boot {
         return lost;
     }
 
-    void onAheadAnswered(Outcome<?> outcome) {
-        ahead = ahead.filter(asked -> outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Prepared)
-                .map(asked -> new Ahead(
-                        asked.generation(), Optional.of((QuorumReply.Prepared) ((Outcome.Ok<?>) outcome).value())));
+    void onAheadAnswered(Existing database, Outcome<?> outcome) {
+        if (ahead.isEmpty()) {
+            return;
+        }
+        int generation = ahead.get().generation();
+        ahead = Optional.empty();
+        unansweredAhead = 0;
+        Object answer = outcome instanceof Outcome.Ok<?> ok ? ok.value() : outcome;
+        switch (answer) {
+            case QuorumReply.Prepared prepared -> ahead = Optional.of(new Ahead(generation, Optional.of(prepared)));
+            case QuorumReply.Superseded superseded ->
+                skipped = Math.max(skipped, superseded.promised() + 1 - database.nextGeneration());
+            default -> unansweredAhead = generation;
+        }
     }
 
     /** Lets the compute recover while its start position is established. No client is let in before that is done. */

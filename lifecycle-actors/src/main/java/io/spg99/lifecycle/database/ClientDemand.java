@@ -82,8 +82,7 @@ final class ClientDemand {
 
     /** A plan that is used up prevents wakes only. Current clients go on, even if their writer was just lost. */
     private Optional<String> whyMayNotWake(Existing database) {
-        boolean asleep = database.lifecycle() == Lifecycle.STOPPED || database.lifecycle() == Lifecycle.ERROR;
-        return asleep && !interrupted ? actor.services().meter().exhausted() : Optional.empty();
+        return database.isAsleep() && !interrupted ? actor.services().meter().exhausted() : Optional.empty();
     }
 
     private void onRenew(Existing database, LeaseCommand.Renew renew) {

@@ -16,13 +16,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  *         -> Following -> GenerationReady(g)
  * sleep   pools Idle -> generation Maintain -> Maintained -> stop
  * stop    StoppingStarted -> pools WriterGone -> generation Stop -> Ended -> quorum Release(g) -> GenerationEnded
+ * restore RestoreStarted -> seal -> stop -> the old timeline archived -> TimelineReplaced -> quorum Create -> wake
  * delete  DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
  * </pre>
  *
@@ -109,6 +111,16 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** @param force also while client connections are active */
     public record Delete(boolean force, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
 
+    /** See {@link Histories#locate}. */
+    public record Locate(Moment moment, ActorRef<HistoryReply> replyTo) implements Command, LifecycleMessage {}
+
+    /** See {@link Histories#show}. */
+    public record ShowHistory(Optional<Lsn> before, int limit, ActorRef<HistoryReply> replyTo)
+            implements Command, LifecycleMessage {}
+
+    /** See {@link Histories#restore}. */
+    public record Restore(Copy from, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+
     /** A Gateway's lease command, which the actor passes on to the pools. */
     public record FromGateway(
             @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
@@ -147,6 +159,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     record FromQuorum(QuorumEvent event) implements Command {}
 
     record FromPageserver(PageserverReply reply) implements Command {}
+
+    record FromHistory(HistoryEvent event) implements Command {}
 
     record FromFreeze(FreezeEvent event) implements Command {}
 
@@ -208,6 +222,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Reconfiguration reconfiguration;
     private ComputeEventHandler computeEvents;
     private StorageEventHandler storageEvents;
+    private Restoration restoration;
+    private HistoryQuestions questions;
+    private HistoryEventHandler historyEvents;
 
     /** False until {@link Recovered} has been handled. All other commands are stashed until then. */
     private boolean recovered;
@@ -230,8 +247,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             int generation,
             ActorRef<ClusterSharding.ShardCommand> shard,
             DatabaseServices services) {
-        DatabaseState known =
-                Existing.known(spec, base, generation, services.clock().instant());
+        DatabaseState known = Existing.known(
+                spec, base, generation, services.recovery(), services.clock().instant());
         return create(spec.databaseId(), new JournalChoice.InMemory(UUID.randomUUID(), known), shard, services);
     }
 
@@ -307,9 +324,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 maintenance,
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
-        waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover);
-        creation = new Creation(actor, requests, quorum, status, stopping);
-        removal = new Removal(actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation);
+        creation = new Creation(actor, requests, quorum, status, stopping, demand);
+        TimelineDisposal disposal = new TimelineDisposal(actor);
+        removal = new Removal(
+                actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation, disposal);
+        Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
+        restoration =
+                new Restoration(actor, pools, quorum, storage, boot, status, stopping, creation, archiving, disposal);
+        questions = new HistoryQuestions(actor, storage, archiving);
+        historyEvents = new HistoryEventHandler(
+                actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, removal, disposal));
+        waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration);
         reconfiguration = new Reconfiguration(actor, pools, handoff, status);
         computeEvents = new ComputeEventHandler(
                 actor,
@@ -325,7 +350,18 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 maintenance,
                 meter);
         storageEvents = new StorageEventHandler(
-                actor, computes, quorum, storage, handoff, projection, boot, stopping, failover, creation, removal);
+                actor,
+                computes,
+                quorum,
+                storage,
+                handoff,
+                projection,
+                boot,
+                stopping,
+                failover,
+                creation,
+                removal,
+                archiving);
     }
 
     @Override
@@ -404,6 +440,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Stop stop -> answer(stop.replyTo(), new DatabaseReply.NotFound());
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
+            case Locate locate -> runNow(() -> locate.replyTo().tell(new HistoryReply.NotFound()));
+            case ShowHistory show -> runNow(() -> show.replyTo().tell(new HistoryReply.NotFound()));
+            case Restore restore -> answer(restore.replyTo(), new DatabaseReply.NotFound());
             case Inspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
@@ -417,6 +456,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case FromGeneration event -> ignoreStale(command);
             case FromQuorum event -> ignoreStale(command);
             case FromPageserver reply -> ignoreStale(command);
+            case FromHistory event -> ignoreStale(command);
             case FromFreeze event -> ignoreStale(command);
             case Proceed proceed -> ignoreStale(command);
             case HandoffElapsed elapsed -> ignoreStale(command);
@@ -439,6 +479,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Change change -> perform(database, reconfiguration.onChange(database, change));
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));
             case Delete delete -> perform(database, removal.onDelete(database, delete));
+            case Locate locate -> runNow(() -> questions.onLocate(database, locate));
+            case ShowHistory show -> runNow(() -> questions.onShow(database, show));
+            case Restore restore -> perform(database, restoration.onRestore(database, restore));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
@@ -448,6 +491,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case FromGeneration event -> perform(database, computeEvents.onEvent(database, event.event()));
             case FromQuorum event -> perform(database, storageEvents.onQuorum(database, event.event()));
             case FromPageserver reply -> perform(database, storageEvents.onPageserver(database, reply.reply()));
+            case FromHistory event -> perform(database, historyEvents.onEvent(database, event.event()));
             case FromFreeze event -> onFreeze(database, event.event());
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, handoff.onTimer(database, elapsed.timer()));
@@ -499,6 +543,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onRecovered(Existing database) {
         recovered = true;
         projection.project(database);
+        historyEvents.proceedLater();
         return switch (database.lifecycle()) {
             case CREATING -> {
                 creation.resume(database);
@@ -516,8 +561,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         .thenRun((DatabaseState state) -> stopping.onStopped())
                         .thenUnstashAll();
             case ABSENT, STOPPED, ERROR, DELETED -> {
-                if (database.generation() > TimelineBase.CREATION) {
-                    boot.mayHaveSkipped();
+                if (database.hasStarted()) {
+                    boot.mayHaveSkipped(database);
                 }
                 stopping.onStopped();
                 yield Effect().unstashAll();
@@ -528,12 +573,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     // ---- messages that concern more than one part --------------------------------------------------------------
 
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
+        historyEvents.onLeave(database);
         Optional<Step.Go> stop = stopping.onLeave(database);
         return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
     }
 
-    /** Both leaving the node and a handoff freeze the pools. */
+    /** Leaving the node, a restore and a handoff freeze the pools. */
     private Effect<DatabaseEvent, DatabaseState> onFreeze(Existing database, FreezeEvent event) {
+        if (restoration.isDraining(database)) {
+            restoration.onDrained();
+            historyEvents.proceedLater();
+        }
         return stopping.isDraining(database)
                 ? perform(database, stopping.onDrained(database))
                 : performHandoff(database, handoff.onFreeze(database, event));
@@ -555,7 +605,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return ignoreStale(answered);
         }
         return switch (database.lifecycle()) {
-            case CREATING -> perform(database, creation.onAnswered(answered.outcome()));
+            case CREATING -> perform(database, creation.onAnswered(database, answered.outcome(), removal::begin));
             case BOOTING -> perform(database, boot.onQuorum(database, answered.outcome()));
             case DELETING ->
                 removal.onAnswered(database, answered.outcome())
@@ -565,8 +615,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 handoff.awaitsQuorum()
                         ? performHandoff(database, handoff.onQuorum(database, answered.outcome()))
                         : perform(database, storageEvents.onFollowedAgain(answered.outcome()));
-            case STOPPED -> runNow(() -> boot.onAheadAnswered(answered.outcome()));
-            case ABSENT, STOPPING, ERROR, DELETED -> ignoreStale(answered);
+            case STOPPED, ERROR ->
+                runNow(() -> {
+                    boot.onAheadAnswered(database, answered.outcome());
+                    historyEvents.proceedLater();
+                });
+            case ABSENT, STOPPING, DELETED -> ignoreStale(answered);
         };
     }
 
@@ -590,6 +644,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case CHECK_PAGESERVER -> runNow(() -> storage.onCheckDue(database));
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
+            case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
+                runNow(() -> historyEvents.onElapsed(database, timer));
             case TELL_WAKE -> runNow(() -> projection.publish(database));
             case PROJECT -> runNow(() -> projection.project(database));
         };
@@ -623,9 +679,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(
             DatabaseState before, String reason, DatabaseEvent... events) {
         List<DatabaseEvent> all = List.of(events);
-        return Effect()
-                .persist(all)
-                .thenRun((DatabaseState after) -> projection.onPersisted(before, after, all, reason));
+        return Effect().persist(all).thenRun((DatabaseState after) -> {
+            projection.onPersisted(before, after, all, reason);
+            historyEvents.proceedLater();
+        });
     }
 
     private Effect<DatabaseEvent, DatabaseState> answer(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {

@@ -1,7 +1,11 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.Database.Command;
+import io.spg99.storage.history.TimelineHistories;
 import java.time.Instant;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
@@ -19,6 +23,18 @@ record DatabaseContext(
 
     Instant now() {
         return services.clock().instant();
+    }
+
+    /** Only for work that exists because the services have a history. */
+    TimelineHistories histories() {
+        return services.history().orElseThrow().timelines();
+    }
+
+    /** Sends the actor the outcome of a request, as the message that {@code event} makes of it. */
+    <T> void pipe(Supplier<CompletionStage<T>> request, Function<Outcome<T>, HistoryEvent> event) {
+        context.pipeToSelf(
+                Outcome.attempt(request),
+                (value, failure) -> new Database.FromHistory(event.apply(Outcome.of(value, failure))));
     }
 
     void tellSelf(Command command) {

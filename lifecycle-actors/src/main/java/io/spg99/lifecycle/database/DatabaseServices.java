@@ -12,6 +12,7 @@ import io.spg99.storage.pageserver.PageserverDirectory;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -44,7 +45,46 @@ public record DatabaseServices(
         DatabaseTimings timings,
         HandoffTimings handoffTimings,
         AutoscalerSettings autoscaler,
-        Clock clock) {
+        Clock clock,
+        Optional<HistoryServices> history) {
+
+    /** For actors that neither archive nor restore. */
+    public DatabaseServices(
+            Function<TimelineBase, Behavior<QuorumCommand>> quorum,
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
+            Function<ActorRef<PoolsEvent>, Behavior<PoolsCommand>> pools,
+            TimelineStore timelines,
+            PageserverDirectory pageservers,
+            DatabaseCatalog catalog,
+            ColdStarts coldStarts,
+            HandoffMetrics handoffs,
+            Meter meter,
+            Function<Profile, io.spg99.compute.generation.Profile> profiles,
+            boolean enforced,
+            String workerId,
+            DatabaseTimings timings,
+            HandoffTimings handoffTimings,
+            AutoscalerSettings autoscaler,
+            Clock clock) {
+        this(
+                quorum,
+                generation,
+                pools,
+                timelines,
+                pageservers,
+                catalog,
+                coldStarts,
+                handoffs,
+                meter,
+                profiles,
+                enforced,
+                workerId,
+                timings,
+                handoffTimings,
+                autoscaler,
+                clock,
+                Optional.empty());
+    }
 
     /** The same for a database that is in no catalog, and whose starts and usage are counted elsewhere. */
     public DatabaseServices with(DatabaseCatalog otherCatalog, ColdStarts otherStarts, Meter otherMeter) {
@@ -64,6 +104,12 @@ public record DatabaseServices(
                 timings,
                 handoffTimings,
                 autoscaler,
-                clock);
+                clock,
+                history);
+    }
+
+    /** Returns how often the platform was recovered from its bucket. */
+    int recovery() {
+        return history.map(HistoryServices::recovery).orElse(0);
     }
 }

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FreezeStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
@@ -21,10 +22,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
@@ -33,6 +38,7 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Instant;
@@ -63,8 +69,8 @@ sealed interface DatabaseState extends LifecycleMessage {
     /**
      * A database that exists.
      *
-     * @param spec as created, with the current tunables
-     * @param base empty until it is created; never changes afterwards
+     * @param spec as created, with the current tunables and timeline
+     * @param base empty until it is created; only a restore changes it afterwards
      * @param generation the last one started; never decreases
      * @param writer present in READY and STOPPING
      * @param configured the version of the managed configuration in the timeline; 0 if none, or if it must be checked
@@ -73,6 +79,7 @@ sealed interface DatabaseState extends LifecycleMessage {
      * @param lastUsed as of the last event that records it
      * @param scale empty until a profile is first chosen or changed
      * @param known what is known of the timeline; empty until its first report
+     * @param past empty for a database that began empty and has had one timeline
      */
     record Existing(
             Lifecycle lifecycle,
@@ -86,11 +93,12 @@ sealed interface DatabaseState extends LifecycleMessage {
             Instant createdAt,
             Optional<Instant> lastUsed,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Scaling> scale,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> known)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> known,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past)
             implements DatabaseState {
 
         /** Asleep, with a timeline that exists already. */
-        static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
+        static Existing known(DatabaseSpec spec, Base base, int generation, int recovery, Instant at) {
             return new Existing(
                     Lifecycle.STOPPED,
                     spec,
@@ -103,11 +111,31 @@ sealed interface DatabaseState extends LifecycleMessage {
                     at,
                     Optional.empty(),
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    Optional.of(Timelines.INITIAL.begun(recovery, Optional.empty(), Optional.empty())));
         }
 
         Measures measures() {
             return known.orElse(Measures.NONE);
+        }
+
+        Timelines timelines() {
+            return past.orElse(Timelines.INITIAL);
+        }
+
+        /** Returns when the current timeline became the database's. */
+        Instant timelineSince() {
+            return timelines().replacedAt().orElse(createdAt);
+        }
+
+        /** Returns true if a generation was started on the current timeline. */
+        boolean hasStarted() {
+            return generation >= timelines().firstGeneration();
+        }
+
+        /** Returns true if the database is in {@code stopped} or {@code error}, where no generation runs or starts. */
+        boolean isAsleep() {
+            return lifecycle == Lifecycle.STOPPED || lifecycle == Lifecycle.ERROR;
         }
 
         Scaling scaling() {
@@ -227,6 +255,44 @@ sealed interface DatabaseState extends LifecycleMessage {
                     .measured(event.measures().orElse(Measures.NONE), event.lastUsed());
         }
 
+        private Existing with(Timelines next) {
+            return with(draft -> draft.past = Optional.of(next));
+        }
+
+        private Existing begun(TimelineBegun event) {
+            return withSpec(spec.withTimeline(event.timelineId()))
+                    .with(timelines().begun(event.recovery(), event.cutAt(), event.cut()))
+                    .measured(event.measures(), Optional.empty());
+        }
+
+        private Existing restoreFailed(String reason) {
+            return with(timelines().restoring(Optional.empty())).with(draft -> draft.lastError = Optional.of(reason));
+        }
+
+        private Existing replaced(TimelineReplaced event) {
+            Timelines.Former left = new Timelines.Former(
+                    StoredBase.of(made()),
+                    timelineSince(),
+                    event.at(),
+                    event.formerEnd(),
+                    event.formerBytes(),
+                    event.replacement());
+            boolean fromParent = spec.from()
+                    .filter(from -> from.source()
+                            .databaseId()
+                            .equals(event.replacement().databaseId()))
+                    .isPresent();
+            return with(timelines().replaced(event, left, fromParent)).with(draft -> {
+                draft.spec = spec.withTimeline(event.base().timelineId());
+                draft.base = Optional.of(BaseMade.of(event.base().toBase(), event.at()));
+                draft.generation = event.lastGeneration();
+                draft.configured = 0;
+                draft.failures = 0;
+                draft.lastError = Optional.empty();
+                draft.known = Optional.of(event.measures());
+            });
+        }
+
         private Existing measured(Measures heard, Optional<Instant> used) {
             Measures all = heard.or(measures());
             return with(draft -> {
@@ -250,6 +316,7 @@ sealed interface DatabaseState extends LifecycleMessage {
         private Optional<Instant> lastUsed;
         private Optional<Scaling> scale;
         private Optional<Measures> known;
+        private Optional<Timelines> past;
 
         private Draft(Existing from) {
             createdAt = from.createdAt;
@@ -264,6 +331,7 @@ sealed interface DatabaseState extends LifecycleMessage {
             lastUsed = from.lastUsed;
             scale = from.scale;
             known = from.known;
+            past = from.past;
         }
 
         private void serves(WriterAddress address, int version) {
@@ -286,7 +354,8 @@ sealed interface DatabaseState extends LifecycleMessage {
                     createdAt,
                     lastUsed,
                     scale,
-                    known);
+                    known,
+                    past);
         }
     }
 
@@ -322,6 +391,7 @@ sealed interface DatabaseState extends LifecycleMessage {
                         created.at(),
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty())
                 : new Gone();
     }
@@ -355,6 +425,11 @@ sealed interface DatabaseState extends LifecycleMessage {
             case StoppingStarted e -> database;
             case GenerationEnded e -> database.ended(e);
             case TimelineMeasured e -> database.measured(e.measures(), e.lastUsed());
+            case TimelineBegun e -> database.begun(e);
+            case RestoreStarted e -> database.with(database.timelines().restoring(Optional.of(e)));
+            case RestoreFailed e -> database.restoreFailed(e.reason());
+            case TimelineReplaced e -> database.replaced(e);
+            case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));
             case DeletionStarted e -> database;
             case DatabaseDeleted e -> database;
         };

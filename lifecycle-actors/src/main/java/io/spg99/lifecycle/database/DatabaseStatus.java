@@ -3,8 +3,13 @@ package io.spg99.lifecycle.database;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.Database.Inspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -27,6 +32,9 @@ final class DatabaseStatus {
 
     /** The number of client connections, as the pools last reported it. */
     private int connections;
+
+    /** Why a restore or a recovery is delayed. */
+    private Optional<String> restoreTrouble = Optional.empty();
 
     DatabaseStatus(
             DatabaseContext actor,
@@ -79,9 +87,40 @@ final class DatabaseStatus {
                 demand.lastUsed(),
                 connections,
                 demand.isWakeDeferred(),
-                quorum.whyCommitsWait().or(requests::lastFailure),
+                quorum.whyCommitsWait().or(requests::lastFailure).or(() -> restoreTrouble),
                 autoscaling.lastDecision());
-        return live.view(database, actor.services().workerId(), actor.services().enforced());
+        return live.view(database, actor.services().workerId(), actor.services().enforced(), history(database));
+    }
+
+    void setRestoreTrouble(Optional<String> reason) {
+        restoreTrouble = reason;
+    }
+
+    private HistoryView history(Existing database) {
+        Measures known = storage.known(database);
+        HistoryPlan plan = new HistoryPlan(database, known);
+        Optional<Source> parent = database.spec().from().map(Copy::source);
+        boolean restoring = Restoration.isUnderWay(database, actor.services());
+        boolean complete = Archiving.isComplete(database, known);
+        boolean hasWork = restoring || (database.isAsleep() && !complete);
+        return new HistoryView(
+                parent.map(Source::databaseName),
+                parent.map(Source::databaseId),
+                database.base().isPresent() ? database.timelines().branchedAt() : parent.flatMap(Source::at),
+                database.timelines().branchedLsn().map(Lsn::toString),
+                database.spec().tunables().retention().formatHistory(),
+                plan.expiresAt(),
+                known.archive().map(Measures.Archive::at),
+                known.archive().map(archive -> archive.end().toString()),
+                complete
+                        ? 0
+                        : storage.unarchivedSince()
+                                .map(since ->
+                                        Duration.between(since, actor.now()).toSeconds())
+                                .orElse(0L),
+                plan.historyBytes(),
+                restoring,
+                hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()));
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

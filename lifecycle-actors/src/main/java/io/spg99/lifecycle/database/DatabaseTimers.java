@@ -40,6 +40,20 @@ final class DatabaseTimers {
         RESPAWN_QUORUM,
         /** The catalog must now be told of a wake, even if the wake is not over. */
         TELL_WAKE,
+        /** The WAL that is not in object storage yet is to be uploaded. */
+        ARCHIVE,
+        /** The end of the WAL is to be asked for, for the first time or again. */
+        FIND_END,
+        /** A caller has waited long enough for the archive. */
+        CATCH_UP_DEADLINE,
+        /** Transactions have had their time to finish before a restore, or a failed step of it is due again. */
+        RESTORE_PAUSE,
+        /** A restore has held clients back for too long. */
+        RESTORE_DEADLINE,
+        /** The caller of a restore is answered although the restore goes on. */
+        RESTORE_ANSWER,
+        /** Old history, or the whole database, has expired. */
+        EXPIRY,
         /** A failed write to the catalog is due again. */
         PROJECT
     }

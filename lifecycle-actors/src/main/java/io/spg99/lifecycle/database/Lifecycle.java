@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FreezeStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
@@ -19,10 +20,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
@@ -38,7 +43,7 @@ import java.util.Optional;
 public enum Lifecycle {
     /** Never created. */
     ABSENT,
-    /** Created by word; its timeline does not exist on two Safekeepers yet. */
+    /** Its timeline, the first or that of a restore, does not exist on two Safekeepers yet. */
     CREATING,
     /** Complete and asleep: no writer. */
     STOPPED,
@@ -67,12 +72,18 @@ public enum Lifecycle {
             new Row(CREATING, TunablesChanged.class, CREATING),
             new Row(CREATING, ProfileChosen.class, CREATING),
             new Row(CREATING, SizeChanged.class, CREATING),
+            new Row(CREATING, TimelineBegun.class, CREATING),
+            new Row(CREATING, TimelineReplaced.class, CREATING),
             new Row(CREATING, DeletionStarted.class, DELETING),
             new Row(STOPPED, GenerationStarting.class, BOOTING),
             new Row(STOPPED, TunablesChanged.class, STOPPED),
             new Row(STOPPED, ProfileChosen.class, STOPPED),
             new Row(STOPPED, SizeChanged.class, STOPPED),
             new Row(STOPPED, TimelineMeasured.class, STOPPED),
+            new Row(STOPPED, RestoreStarted.class, STOPPED),
+            new Row(STOPPED, RestoreFailed.class, STOPPED),
+            new Row(STOPPED, FormerTimelineDeleted.class, STOPPED),
+            new Row(STOPPED, TimelineReplaced.class, CREATING),
             new Row(STOPPED, DeletionStarted.class, DELETING),
             new Row(BOOTING, GenerationStarting.class, BOOTING),
             new Row(BOOTING, GenerationFailed.class, BOOTING),
@@ -83,6 +94,9 @@ public enum Lifecycle {
             new Row(BOOTING, TunablesChanged.class, BOOTING),
             new Row(BOOTING, ProfileChosen.class, BOOTING),
             new Row(BOOTING, SizeChanged.class, BOOTING),
+            new Row(BOOTING, RestoreStarted.class, BOOTING),
+            new Row(BOOTING, RestoreFailed.class, BOOTING),
+            new Row(BOOTING, FormerTimelineDeleted.class, BOOTING),
             new Row(BOOTING, DeletionStarted.class, DELETING),
             new Row(READY, StoppingStarted.class, STOPPING),
             new Row(READY, GenerationEnded.class, STOPPED),
@@ -101,17 +115,27 @@ public enum Lifecycle {
             new Row(READY, HandoffCompleted.class, READY),
             new Row(READY, CooldownEnded.class, READY),
             new Row(READY, TimelineMeasured.class, READY),
+            new Row(READY, RestoreStarted.class, READY),
+            new Row(READY, RestoreFailed.class, READY),
+            new Row(READY, FormerTimelineDeleted.class, READY),
             new Row(READY, DeletionStarted.class, DELETING),
             new Row(STOPPING, GenerationEnded.class, STOPPED),
             new Row(STOPPING, TunablesChanged.class, STOPPING),
             new Row(STOPPING, ProfileChosen.class, STOPPING),
             new Row(STOPPING, SizeChanged.class, STOPPING),
+            new Row(STOPPING, RestoreStarted.class, STOPPING),
+            new Row(STOPPING, RestoreFailed.class, STOPPING),
+            new Row(STOPPING, FormerTimelineDeleted.class, STOPPING),
             new Row(STOPPING, DeletionStarted.class, DELETING),
             new Row(ERROR, GenerationStarting.class, BOOTING),
             new Row(ERROR, TunablesChanged.class, ERROR),
             new Row(ERROR, ProfileChosen.class, ERROR),
             new Row(ERROR, SizeChanged.class, ERROR),
             new Row(ERROR, TimelineMeasured.class, ERROR),
+            new Row(ERROR, RestoreStarted.class, ERROR),
+            new Row(ERROR, RestoreFailed.class, ERROR),
+            new Row(ERROR, FormerTimelineDeleted.class, ERROR),
+            new Row(ERROR, TimelineReplaced.class, CREATING),
             new Row(ERROR, DeletionStarted.class, DELETING),
             new Row(DELETING, DatabaseDeleted.class, DELETED));
 

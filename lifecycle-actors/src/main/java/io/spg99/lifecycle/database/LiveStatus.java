@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
@@ -30,7 +29,7 @@ record LiveStatus(
         Optional<String> trouble,
         Optional<String> decision) {
 
-    DatabaseView view(Existing database, String worker, boolean enforced) {
+    DatabaseView view(Existing database, String worker, boolean enforced, HistoryView history) {
         DatabaseSpec spec = database.spec();
         Tunables tunables = spec.tunables();
         Measures all = measures.or(database.measures());
@@ -61,7 +60,7 @@ record LiveStatus(
                 tunables.minProfile(),
                 tunables.maxProfile(),
                 trouble.or(database::lastError),
-                all.storedBytes(),
+                new HistoryPlan(database, all).storedBytes(),
                 all.walEnd().map(Lsn::toString),
                 all.snapshotEnd().map(Lsn::toString),
                 database.scaling().choice(),
@@ -70,6 +69,6 @@ record LiveStatus(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
-                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)));
+                history);
     }
 }

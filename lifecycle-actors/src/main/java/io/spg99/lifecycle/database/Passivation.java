@@ -36,7 +36,11 @@ final class Passivation {
         if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
             return actor.ignoreStale(inspected);
         }
-        return Step.act(pools.mayBeInUse(inspected.activity()) ? this::schedule : this::passivate);
+        return Step.act(
+                pools.mayBeInUse(inspected.activity())
+                                || database.timelines().restoring().isPresent()
+                        ? this::schedule
+                        : this::passivate);
     }
 
     /** Sharding answers with {@link Database.Leave}. */

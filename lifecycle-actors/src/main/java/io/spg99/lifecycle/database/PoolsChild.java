@@ -126,6 +126,15 @@ final class PoolsChild {
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }
 
+    /** Refuses all clients until the pools are told to admit them again. */
+    void refuseUnrecoverable(Existing database) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "58000",
+                "database \"" + database.spec().name() + "\" cannot be recovered from object storage",
+                "The database's last_error, which 'spg99 db show' prints, has the cause.")));
+    }
+
     void refuseDuringDeletion() {
         tell(new PoolsCommand.Refuse(
                 new LeaseEvent.Refused("57P03", "database is being deleted", "Use another database.")));

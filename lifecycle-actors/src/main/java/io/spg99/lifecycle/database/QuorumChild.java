@@ -23,6 +23,8 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  */
 final class QuorumChild {
 
+    private static final Duration CONFIRM_LIMIT = Duration.ofSeconds(3);
+
     private final DatabaseContext actor;
     private final ChildSpawner spawner;
     private final RetryingRequests requests;
@@ -56,7 +58,11 @@ final class QuorumChild {
     void prepare(Existing database, int generation) {
         requests.ask(
                 spawnIfAbsent(database.made()),
-                replyTo -> new QuorumCommand.Prepare(generation, replyTo, events),
+                replyTo -> new QuorumCommand.Prepare(
+                        generation,
+                        replyTo,
+                        events,
+                        generation == database.timelines().firstGeneration()),
                 actor.timings().prepareTimeout());
     }
 
@@ -102,6 +108,24 @@ final class QuorumChild {
                                 ? Optional.of(positions.quorum())
                                 : Optional.<Lsn>empty()))
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    /** See {@link QuorumCommand.Confirm}. */
+    CompletionStage<Optional<QuorumEvent.Advanced>> confirm(int generation) {
+        return child.map(quorum -> AskPattern.<QuorumCommand, Optional<QuorumEvent.Advanced>>ask(
+                        quorum,
+                        replyTo -> new QuorumCommand.Confirm(generation, replyTo),
+                        CONFIRM_LIMIT,
+                        actor.context().getSystem().scheduler()))
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    /** Stops the child, whose timeline was replaced. */
+    void stop() {
+        child.ifPresent(actor.context()::stop);
+        child = Optional.empty();
+        whyCommitsWait = Optional.empty();
+        requests.abandon();
     }
 
     void onWaiting(QuorumEvent.Waiting waiting) {

@@ -7,7 +7,13 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.TimelineId;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -18,6 +24,7 @@ final class Removal {
 
     /** The places that hold data of a database, in the order in which it is removed. */
     private enum Part {
+        FORMER_TIMELINES,
         SAFEKEEPERS,
         OBJECTS,
         CATALOG
@@ -33,8 +40,12 @@ final class Removal {
     private final Boot boot;
     private final DatabaseStatus status;
     private final Creation creation;
+    private final TimelineDisposal disposal;
 
-    private Part part = Part.SAFEKEEPERS;
+    private Part part = Part.FORMER_TIMELINES;
+
+    /** How many former timelines are gone. */
+    private int deletedFormer;
 
     Removal(
             DatabaseContext actor,
@@ -46,7 +57,8 @@ final class Removal {
             Handoff handoff,
             Boot boot,
             DatabaseStatus status,
-            Creation creation) {
+            Creation creation,
+            TimelineDisposal disposal) {
         this.actor = actor;
         this.requests = requests;
         this.computes = computes;
@@ -57,6 +69,7 @@ final class Removal {
         this.boot = boot;
         this.status = status;
         this.creation = creation;
+        this.disposal = disposal;
     }
 
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
@@ -93,13 +106,16 @@ final class Removal {
     }
 
     private Step.Go begin(ActorRef<DatabaseReply> replyTo) {
+        return status.acceptAfter(begin("deletion requested"), replyTo);
+    }
+
+    Step.Go begin(String reason) {
         return Step.go(
-                "deletion requested",
+                reason,
                 state -> {
                     cancelOtherWork();
                     pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
                     pools.refuseDuringDeletion();
-                    replyTo.tell(status.accepted(state));
                     if (computes.hasWriter()) {
                         computes.killWriter();
                     } else {
@@ -123,14 +139,37 @@ final class Removal {
     /** Removes the first part that is still there. The writer must have ended. */
     void resume(Existing database) {
         switch (part) {
+            case FORMER_TIMELINES ->
+                database.timelines().former().stream()
+                        .skip(deletedFormer)
+                        .findFirst()
+                        .ifPresentOrElse(
+                                former -> requests.ask(
+                                        () -> disposal.delete(former.base().toBase())),
+                                () -> next(database));
             case SAFEKEEPERS -> database.begin().ifPresentOrElse(quorum::delete, () -> next(database));
-            case OBJECTS ->
-                requests.ask(() ->
-                        actor.services().timelines().delete(database.spec().timeline()));
+            case OBJECTS -> requests.ask(() -> deleteObjects(database));
             case CATALOG ->
                 requests.ask(
                         () -> actor.services().catalog().remove(database.spec().databaseId()));
         }
+    }
+
+    /** Also deletes the timelines whose seals may have begun. */
+    private CompletionStage<Done> deleteObjects(Existing database) {
+        TimelineId current = database.spec().timeline();
+        Set<TimelineId> all = new LinkedHashSet<>();
+        database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
+        if (database.timelines().recovery() < actor.services().recovery()) {
+            all.add(SealPlans.afterRecovery(current, actor.services().recovery()));
+        }
+        all.add(current);
+        TimelineStore timelines = actor.services().timelines();
+        CompletionStage<Done> deleted = CompletableFuture.completedStage(Done.getInstance());
+        for (TimelineId timeline : all) {
+            deleted = deleted.thenCompose(done -> timelines.delete(timeline));
+        }
+        return deleted;
     }
 
     /** Returns true if nothing is left. Otherwise it retries, or continues with the next part. */
@@ -148,7 +187,16 @@ final class Removal {
 
     private void next(Existing database) {
         requests.clearFailures();
-        part = part == Part.SAFEKEEPERS ? Part.OBJECTS : Part.CATALOG;
+        if (part == Part.FORMER_TIMELINES
+                && ++deletedFormer < database.timelines().former().size()) {
+            resume(database);
+            return;
+        }
+        part = switch (part) {
+            case FORMER_TIMELINES -> Part.SAFEKEEPERS;
+            case SAFEKEEPERS -> Part.OBJECTS;
+            case OBJECTS, CATALOG -> Part.CATALOG;
+        };
         resume(database);
     }
 }

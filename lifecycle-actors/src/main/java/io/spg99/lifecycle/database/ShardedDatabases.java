@@ -3,9 +3,12 @@ package io.spg99.lifecycle.database;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +28,7 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.japi.function.Function;
 
 /** Reaches Database actors through cluster sharding: for the API as {@link Databases}, for Gateways as leases. */
-public final class ShardedDatabases implements Databases, DatabaseLeases {
+public final class ShardedDatabases implements Databases, Histories, DatabaseLeases {
 
     /** Role of the nodes on which Database actors run. */
     public static final String ROLE = "compute";
@@ -129,6 +132,23 @@ public final class ShardedDatabases implements Databases, DatabaseLeases {
     @Override
     public CompletionStage<DatabaseReply> delete(String databaseId, boolean force) {
         return ask(databaseId, replyTo -> new Database.Delete(force, replyTo), askTimeout);
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
+        return sharding.entityRefFor(Database.KEY, databaseId)
+                .ask(replyTo -> new Database.Locate(moment, replyTo), askTimeout);
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
+        return sharding.entityRefFor(Database.KEY, databaseId)
+                .ask(replyTo -> new Database.ShowHistory(before, limit, replyTo), createTimeout);
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
+        return ask(databaseId, replyTo -> new Database.Restore(from, replyTo), createTimeout);
     }
 
     private CompletionStage<DatabaseReply> ask(

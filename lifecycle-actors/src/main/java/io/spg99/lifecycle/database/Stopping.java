@@ -134,6 +134,16 @@ final class Stopping {
         }
     }
 
+    /** Ends the writer or its start, if there is one. A handoff that is past its old writer finishes first. */
+    Step.Go stopForRestore(Existing database) {
+        return switch (database.lifecycle()) {
+            case READY ->
+                database.scaleState().pastTheWriter() ? Step.NOTHING : stopWriter(database, StopCause.RESTORE);
+            case BOOTING -> cancelBoot(database, StopCause.RESTORE);
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Step.NOTHING;
+        };
+    }
+
     // ---- leaving the node ---------------------------------------------------------------------------------------
 
     /** Returns the step that begins to stop the writer, or nothing if there is none and the actor can stop at once. */
@@ -170,13 +180,19 @@ final class Stopping {
      * this writer. With session pooling a freeze would only hold sessions up, so the writer stops at once.
      */
     private Step.Go drainOrStop(Existing database) {
-        if (!pools.exists() || database.spec().tunables().poolMode() == PoolMode.SESSION) {
+        if (!canDrain(database)) {
             return stopWriter(database, StopCause.MOVING);
         }
         return Step.act(() -> {
             pools.freeze(database, LEAVE_DRAIN.plus(actor.timings().leaveDeadline()));
             actor.timers().start(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
         });
+    }
+
+    boolean canDrain(Existing database) {
+        return database.lifecycle() == Lifecycle.READY
+                && pools.exists()
+                && database.spec().tunables().poolMode() != PoolMode.SESSION;
     }
 
     /** Returns true if the writer still runs only so that its transactions can finish. */
@@ -244,13 +260,18 @@ final class Stopping {
                     meter.ends(
                             database.generation(),
                             actor.services().profiles().apply(database.runningProfile()),
-                            storage.known(database).storedBytes(),
+                            storage.storedBytes(database),
                             actor.now());
                     handoff.cancel();
                     demand.clearInterrupted();
                     cancelDeferred();
                     pools.tell(writerGone(cause));
                     maintenance.forget();
+                    if (cause == StopCause.RESTORE) {
+                        // A clean shutdown would only make clients wait for a state that is being replaced.
+                        computes.killWriter();
+                        return;
+                    }
                     if (cause != StopCause.MOVING) {
                         maintenance.includeInStop();
                     }
@@ -283,7 +304,9 @@ final class Stopping {
 
     private static PoolsCommand writerGone(StopCause cause) {
         return new PoolsCommand.WriterGone(
-                cause == StopCause.MOVING ? LeaseEvent.Reason.WRITER_LOST : LeaseEvent.Reason.STOPPED);
+                cause == StopCause.MOVING || cause == StopCause.RESTORE
+                        ? LeaseEvent.Reason.WRITER_LOST
+                        : LeaseEvent.Reason.STOPPED);
     }
 
     /** Makes the event for the end of the current generation. It also persists the last use and the measures. */

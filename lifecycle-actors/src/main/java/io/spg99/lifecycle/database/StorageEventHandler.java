@@ -24,6 +24,7 @@ final class StorageEventHandler {
     private final Failover failover;
     private final Creation creation;
     private final Removal removal;
+    private final Archiving archiving;
 
     StorageEventHandler(
             DatabaseContext actor,
@@ -36,7 +37,8 @@ final class StorageEventHandler {
             Stopping stopping,
             Failover failover,
             Creation creation,
-            Removal removal) {
+            Removal removal,
+            Archiving archiving) {
         this.actor = actor;
         this.computes = computes;
         this.quorum = quorum;
@@ -48,6 +50,7 @@ final class StorageEventHandler {
         this.failover = failover;
         this.creation = creation;
         this.removal = removal;
+        this.archiving = archiving;
     }
 
     Step.Go onQuorum(Existing database, QuorumEvent event) {
@@ -60,7 +63,8 @@ final class StorageEventHandler {
     }
 
     Step.Go onPageserver(Existing database, PageserverReply reply) {
-        if (!(reply instanceof PageserverReply.Snapshot snapshot)) {
+        if (!(reply instanceof PageserverReply.Snapshot snapshot)
+                || !snapshot.timeline().equals(database.spec().timeline())) {
             return actor.ignoreStale(reply);
         }
         storage.onSnapshot(snapshot);
@@ -68,10 +72,12 @@ final class StorageEventHandler {
     }
 
     private Step.Go onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
+        if (database.lifecycle() == Lifecycle.DELETING
+                || advanced.generation() < database.timelines().firstGeneration()) {
             return actor.ignoreStale(advanced);
         }
         storage.onAdvanced(advanced);
+        archiving.onAdvanced(database, advanced);
         handoff.onAdvanced(database, advanced);
         if (!stopping.isLeaving()) {
             boot.prepareAhead(database, advanced);

@@ -12,6 +12,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -40,6 +41,8 @@ final class StorageProgress {
     /** How often {@link #onCheckDue} has found that report without a snapshot. */
     private long checks;
 
+    private Optional<Instant> unarchivedSince = Optional.empty();
+
     StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
         this.actor = actor;
         this.computes = computes;
@@ -54,6 +57,53 @@ final class StorageProgress {
 
     void onWalEnd(Lsn end) {
         measures = measures.withWalEnd(end);
+        if (unarchivedSince.isEmpty()
+                && measures.archive()
+                        .filter(archive -> !end.isAfter(archive.end()))
+                        .isEmpty()) {
+            unarchivedSince = Optional.of(actor.now());
+        }
+    }
+
+    /** Promises have shown where the WAL of a sleeping database ends. A writer that was lost has not reported that. */
+    void onEndFound(Existing database, QuorumEvent.Advanced wal) {
+        boolean reported = lastAdvance
+                .filter(last -> last.over() && last.end().equals(wal.end()))
+                .isPresent();
+        onAdvanced(wal);
+        if (!reported && awaitsSnapshot(database)) {
+            tellPageserver(database);
+        }
+    }
+
+    void onArchived(Existing database, Measures.Archive archive) {
+        if (!archive.end().isBefore(Window.archivedEnd(database, known(database)))) {
+            measures = measures.with(archive);
+        }
+        unarchivedSince =
+                measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> archive.at());
+    }
+
+    void onTrimmed(Existing database, Measures.Trim trim, long liveBytes) {
+        Measures known = known(database);
+        measures = measures.with(trim);
+        if (trim.timelineId().equals(database.spec().timelineId())) {
+            long shared = known.live().map(Measures.Live::shared).orElse(0L);
+            measures = measures.withStoredBytes(trim.storedBytes()).with(new Measures.Live(liveBytes, shared));
+        }
+    }
+
+    /** Returns since when commits have been waiting to be archived, as far as this incarnation of the actor knows. */
+    Optional<Instant> unarchivedSince() {
+        return unarchivedSince;
+    }
+
+    /** Forgets everything about a timeline that was replaced. */
+    void forget() {
+        measures = Measures.NONE;
+        lastAdvance = Optional.empty();
+        told = Optional.empty();
+        unarchivedSince = Optional.empty();
     }
 
     void onSnapshot(PageserverReply.Snapshot snapshot) {
@@ -124,6 +174,11 @@ final class StorageProgress {
     /** Returns only what was reported since the actor recovered. */
     Measures reported() {
         return measures;
+    }
+
+    /** Returns what object storage holds for the database, its former timelines included. */
+    Optional<Long> storedBytes(Existing database) {
+        return new HistoryPlan(database, known(database)).storedBytes();
     }
 
     /** Returns the reported measures, completed by the persisted ones. */

@@ -24,6 +24,7 @@ final class Waking {
     private final DatabaseStatus status;
     private final Stopping stopping;
     private final Failover failover;
+    private final Restoration restoration;
 
     Waking(
             DatabaseContext actor,
@@ -34,7 +35,8 @@ final class Waking {
             Boot boot,
             DatabaseStatus status,
             Stopping stopping,
-            Failover failover) {
+            Failover failover,
+            Restoration restoration) {
         this.actor = actor;
         this.requests = requests;
         this.computes = computes;
@@ -44,11 +46,15 @@ final class Waking {
         this.status = status;
         this.stopping = stopping;
         this.failover = failover;
+        this.restoration = restoration;
     }
 
     Step.Go onStart(Existing database, ActorRef<DatabaseReply> replyTo) {
         if (stopping.isLeaving()) {
             return Step.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
+        }
+        if (waitsForRestore(database)) {
+            return status.acceptAfter(Step.act(demand::deferWake), replyTo);
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> status.acceptAfter(startOnRequest(database), replyTo);
@@ -60,6 +66,10 @@ final class Waking {
         };
     }
 
+    private boolean waitsForRestore(Existing database) {
+        return database.isAsleep() && restoration.holdsWakes(database);
+    }
+
     /** The pools may still be refusing clients after a failed wake. A request ends that pause. */
     private Step.Go startOnRequest(Existing database) {
         return boot.start(database, "start requested").andThen(state -> pools.tell(PoolsCommand.Admit.INSTANCE));
@@ -68,6 +78,9 @@ final class Waking {
     Step.Go onWake(Existing database) {
         if (stopping.isLeaving()) {
             return actor.ignoreStale(Wake.INSTANCE);
+        }
+        if (waitsForRestore(database)) {
+            return Step.act(demand::deferWake);
         }
         return switch (database.lifecycle()) {
             case STOPPED, ERROR -> startNowOrAfterBackOff(database);
@@ -90,7 +103,7 @@ final class Waking {
 
     /** The back-off after a short-lived writer is over. */
     Step.Go onRetryWhileStopped(Existing database) {
-        return demand.isWakeDeferred() && !stopping.isLeaving()
+        return demand.isWakeDeferred() && !stopping.isLeaving() && !waitsForRestore(database)
                 ? boot.start(database, "retry after a writer that failed soon after its start")
                 : actor.ignoreStale(Timer.RETRY);
     }

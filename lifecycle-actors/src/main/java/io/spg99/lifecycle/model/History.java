@@ -36,7 +36,7 @@ public record History(
      * @param at when it happened
      * @param database the name of the database whose history it used
      * @param toTime the moment to which it went; for an LSN or a recovery, the time of the last commit that it kept
-     * @param undoLsn a restore to this LSN brings back the state just before; empty if that has left the history
+     * @param undoLsn a restore to this LSN brings back the state just before; empty for a recovery
      * @param preparedTransactions those that were still prepared afterwards
      */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)

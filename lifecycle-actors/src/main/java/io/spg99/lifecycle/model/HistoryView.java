@@ -15,9 +15,10 @@ import java.util.Optional;
  * @param historyRetention as {@link Retention#formatHistory}
  * @param archivedAt object storage has every commit that was acknowledged before this time
  * @param archivedLsn where the WAL in object storage ends
+ * @param archiveLagSeconds how long the oldest commit that is not in object storage has waited; 0 if there is none
  * @param historyBytes the part of {@code storage_bytes} that only the history needs
  * @param restoring a restore or a recovery is in progress
- * @param historyDueAt when the database's actor next has to archive, delete or restore something
+ * @param historyDueAt when the database's actor next has to archive, delete or restore something; a time in the past means at once
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -29,6 +30,7 @@ public record HistoryView(
         Optional<Instant> expiresAt,
         Optional<Instant> archivedAt,
         Optional<String> archivedLsn,
+        long archiveLagSeconds,
         Optional<Long> historyBytes,
         Boolean restoring,
         Optional<Instant> historyDueAt) {
@@ -50,6 +52,7 @@ public record HistoryView(
                 retention.expiresAt(),
                 Optional.empty(),
                 Optional.empty(),
+                0,
                 Optional.empty(),
                 false,
                 Optional.empty());

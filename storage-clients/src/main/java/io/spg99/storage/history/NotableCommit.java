@@ -14,8 +14,35 @@ import java.util.Optional;
  */
 public record NotableCommit(Instant at, Lsn before, String role, List<Change> changes, int omittedChanges) {
 
+    /** The cluster drops messages over 256 KiB. */
+    private static final int MOST_MESSAGE_BYTES = 128 << 10;
+
+    /** What JSON adds to the names of a commit or a change. */
+    private static final int FIELD_BYTES = 120;
+
     public NotableCommit {
         changes = List.copyOf(changes);
+    }
+
+    /** Returns the first {@code limit} commits, or as many as one message between nodes can hold. */
+    public static List<NotableCommit> first(List<NotableCommit> commits, int limit) {
+        int count = 0;
+        for (long bytes = 0; count < Math.min(limit, commits.size()); count++) {
+            bytes += commits.get(count).mostBytes();
+            if (bytes > MOST_MESSAGE_BYTES) {
+                break;
+            }
+        }
+        return List.copyOf(commits.subList(0, count));
+    }
+
+    /** An escaped character takes six bytes. */
+    private long mostBytes() {
+        return FIELD_BYTES
+                + 6L * role.length()
+                + changes.stream()
+                        .mapToLong(change -> FIELD_BYTES + 6L * change.name().length())
+                        .sum();
     }
 
     /**

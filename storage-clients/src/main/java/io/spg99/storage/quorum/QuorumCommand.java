@@ -1,7 +1,9 @@
 package io.spg99.storage.quorum;
 
+import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** What a Database actor asks of its WAL quorum (a child actor, never remote). Every answer comes within a deadline. */
@@ -15,9 +17,16 @@ public sealed interface QuorumCommand {
      * on two of them. Answer: {@link QuorumReply.Prepared}, Superseded or Unavailable.
      *
      * @param owner hears of the choice, if it is one that needs no more than to be established
+     * @param first no lower number was ever used on this timeline
      */
-    record Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner)
-            implements QuorumCommand {}
+    record Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner, boolean first)
+            implements QuorumCommand {
+
+        /** For a timeline whose numbers begin with its creation's. */
+        public Prepare(int generation, ActorRef<QuorumReply> replyTo, ActorRef<QuorumEvent> owner) {
+            this(generation, replyTo, owner, generation == TimelineBase.CREATION + 1);
+        }
+    }
 
     /**
      * Brings the timeline to all three Safekeepers while nobody writes to it. Takes {@code generation} as {@link Prepare} does, and no
@@ -47,9 +56,15 @@ public sealed interface QuorumCommand {
     /** Answer: {@link QuorumReply.Positions}, at once, from what was last heard. */
     record GetPositions(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
+    /**
+     * Asks the Safekeepers for a quorum position that includes every commit acknowledged before this request. The
+     * answer is empty unless they follow the writer of {@code generation}.
+     */
+    record Confirm(int generation, ActorRef<Optional<QuorumEvent.Advanced>> replyTo) implements Private {}
+
     /** Removes the timeline from all three Safekeepers. Answer: {@link QuorumReply.Deleted} or Unavailable (retry). */
     record Delete(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
-    /** The quorum actor's own timers and adapted replies. */
+    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and {@link Confirm}. */
     non-sealed interface Private extends QuorumCommand {}
 }

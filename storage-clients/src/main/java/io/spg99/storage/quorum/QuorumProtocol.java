@@ -130,6 +130,9 @@ public final class QuorumProtocol {
     /** Generation that was last prepared or is being prepared or followed; 0 before the first. */
     private int generation;
 
+    /** No generation can have been established before this one. A restore begins a timeline with a high number. */
+    private int firstGeneration = TimelineBase.CREATION + 1;
+
     /** The data directory that holds each Safekeeper ID, as far as replies have reported it. */
     private final Map<SafekeeperId, SafekeeperId> stores = new TreeMap<>();
 
@@ -273,6 +276,7 @@ public final class QuorumProtocol {
         begin(Phase.PROMISING, prepare.replyTo());
         owner = prepare.owner();
         refilling = false;
+        firstGeneration = prepare.first() ? prepare.generation() : firstGeneration;
         prepare(prepare.generation());
     }
 
@@ -371,6 +375,16 @@ public final class QuorumProtocol {
                 safekeeper.tell(new SafekeeperCommand.Trim(timeline, generation, begin));
             }
         }
+    }
+
+    /** Returns the quorum position as it was last heard, if the Safekeepers follow the writer of {@code followed}. */
+    Optional<QuorumEvent.Advanced> position(int followed) {
+        QuorumDecision chosen = decision;
+        if (phase != Phase.FOLLOWING || generation != followed || chosen == null) {
+            return Optional.empty();
+        }
+        WalHistory history = chosen.history().append(generation, chosen.end()).upTo(quorum);
+        return Optional.of(new QuorumEvent.Advanced(generation, history, quorum, List.copyOf(sources.values()), false));
     }
 
     private void onGetPositions(QuorumCommand.GetPositions get) {
@@ -707,7 +721,7 @@ public final class QuorumProtocol {
      */
     private boolean mayDecide() {
         long counting = promised.values().stream()
-                .filter(promise -> generation == TimelineBase.CREATION + 1 || !isUnborn(promise))
+                .filter(promise -> generation == firstGeneration || !isUnborn(promise))
                 .count();
         return counting >= SafekeeperId.QUORUM
                 || (promised.size() >= SafekeeperId.QUORUM && promised.size() + lost.size() == SafekeeperId.ALL.size());

@@ -23,6 +23,7 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
     private static final SecureRandom OWNERS = new SecureRandom();
 
     private final QuorumProtocol protocol;
+    private final Confirmations confirmations;
 
     public static Behavior<QuorumCommand> create(
             TimelineBase base, SafekeeperDirectory safekeepers, WalQuorumSettings settings) {
@@ -45,6 +46,7 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
                 timers,
                 context.messageAdapter(SafekeeperReply.class, FromSafekeeper::new),
                 context::getLog);
+        this.confirmations = new Confirmations(context, base.timeline(), safekeepers, protocol);
     }
 
     @Override
@@ -53,10 +55,11 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
     }
 
     private Behavior<QuorumCommand> onCommand(QuorumCommand command) {
-        if (command instanceof FromSafekeeper from) {
-            protocol.onReply(from.reply());
-        } else {
-            protocol.onCommand(command);
+        switch (command) {
+            case FromSafekeeper from -> protocol.onReply(from.reply());
+            case QuorumCommand.Confirm confirm -> confirmations.onRequest(confirm);
+            case Confirmations.Heard heard -> confirmations.onHeard(heard);
+            default -> protocol.onCommand(command);
         }
         return this;
     }

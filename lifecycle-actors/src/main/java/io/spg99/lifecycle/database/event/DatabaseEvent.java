@@ -3,8 +3,10 @@ package io.spg99.lifecycle.database.event;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -25,6 +27,8 @@ import java.util.Optional;
  * ProfileChosen HandoffStarted FreezeStarted DrainStarted WriterStopping CandidateStarting WriterSwitched
  *     HandoffCompleted CooldownEnded                          a change of profile
  *     HandoffPostponed, HandoffAbandoned, HandoffFailed       before WriterStopping: the writer serves on
+ * RestoreStarted TimelineReplaced TimelineCreated             a restore; a recovery has no RestoreStarted
+ *     RestoreFailed, FormerTimelineDeleted
  * TimelineMeasured                                            positions and sizes, for people
  * DeletionStarted  DatabaseDeleted                            the end
  * </pre>
@@ -155,6 +159,45 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record HandoffCompleted(Instant at) implements DatabaseEvent {}
 
     record CooldownEnded(Instant at) implements DatabaseEvent {}
+
+    /**
+     * Precedes {@link BaseMade} for a branch, and for any database that is created after a recovery from the bucket.
+     *
+     * @param recovery the number of the platform's last recovery
+     * @param cut of a branch: where its parent's WAL was cut
+     * @param cutAt the same as a time, if that is known
+     */
+    record TimelineBegun(
+            String timelineId, int recovery, Optional<Lsn> cut, Optional<Instant> cutAt, Measures measures, Instant at)
+            implements DatabaseEvent {}
+
+    /** The writer goes on serving while {@code timelineId} is sealed. */
+    record RestoreStarted(String timelineId, Copy from, Instant at) implements DatabaseEvent {}
+
+    /** The database keeps its timeline, and nothing is left of the new one. */
+    record RestoreFailed(String reason, Instant at) implements DatabaseEvent {}
+
+    /**
+     * The database continues on a sealed timeline, which no Safekeeper has yet. No writer can add to the former one.
+     *
+     * @param lastGeneration the highest number that was used on the former timeline
+     * @param formerEnd where the former timeline's archive ends
+     * @param formerBytes what object storage holds of it
+     * @param measures of the new timeline
+     */
+    record TimelineReplaced(
+            StoredBase base,
+            int recovery,
+            int lastGeneration,
+            Lsn formerEnd,
+            long formerBytes,
+            Replacement replacement,
+            Measures measures,
+            Instant at)
+            implements DatabaseEvent {}
+
+    /** A former timeline has left the retention window. */
+    record FormerTimelineDeleted(String timelineId, Instant at) implements DatabaseEvent {}
 
     record DeletionStarted(Instant at) implements DatabaseEvent {}
 

@@ -2,32 +2,105 @@ package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What was last heard of a timeline, for people: nothing is decided by it. Empty is what was never heard.
+ * What was last heard of a timeline. Empty is what was never heard. Losing any of it only costs work, because the
+ * actor then asks again.
  *
- * @param walEnd      end of the WAL that the quorum has
+ * @param walEnd end of the WAL that the quorum has
  * @param snapshotEnd end of the newest snapshot
  * @param storedBytes what object storage holds of the timeline, archived WAL included, after that snapshot
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
-public record Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
+public record Measures(
+        Optional<Lsn> walEnd,
+        Optional<Lsn> snapshotEnd,
+        Optional<Long> storedBytes,
+        Optional<Live> live,
+        Optional<Archive> archive,
+        Optional<Trim> trim) {
 
     public static final Measures NONE = new Measures(Optional.empty(), Optional.empty(), Optional.empty());
+
+    /**
+     * The bytes that the newest snapshot needs.
+     *
+     * @param shared those in layers of other timelines
+     */
+    public record Live(long own, long shared) {}
+
+    /**
+     * How far the WAL is in object storage.
+     *
+     * @param at every commit that was acknowledged before this time is there
+     * @param generation if not 0, the WAL that this generation left is there completely
+     * @param promised the later generation whose promises proved that
+     */
+    public record Archive(Lsn end, Instant at, int generation, int promised) {}
+
+    /**
+     * The last deletion of old history. It concerns the oldest timeline that the database had then.
+     *
+     * @param keptFrom earlier moments may be gone
+     * @param snapshotEnd of the database's newest snapshot at that time
+     */
+    @JsonInclude(JsonInclude.Include.NON_ABSENT)
+    public record Trim(
+            String timelineId,
+            Instant at,
+            Duration retention,
+            Instant keptFrom,
+            Lsn earliest,
+            Lsn snapshotEnd,
+            long storedBytes,
+            Optional<Instant> again) {}
+
+    public Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
+        this(walEnd, snapshotEnd, storedBytes, Optional.empty(), Optional.empty(), Optional.empty());
+    }
 
     /** What is not known here is as it was before. */
     public Measures or(Measures before) {
         return new Measures(
-                walEnd.or(before::walEnd), snapshotEnd.or(before::snapshotEnd), storedBytes.or(before::storedBytes));
+                walEnd.or(before::walEnd),
+                snapshotEnd.or(before::snapshotEnd),
+                storedBytes.or(before::storedBytes),
+                live.or(before::live),
+                archive.or(before::archive),
+                trim.or(before::trim));
     }
 
     public Measures withWalEnd(Lsn end) {
-        return new Measures(Optional.of(end), snapshotEnd, storedBytes);
+        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim);
     }
 
     /** Of two Pageservers one may say later what the other has said before. */
     public Measures withSnapshot(Lsn end, long bytes) {
-        return new Measures(walEnd, Optional.of(Lsn.max(snapshotEnd.orElse(Lsn.ZERO), end)), Optional.of(bytes));
+        return new Measures(
+                walEnd,
+                Optional.of(Lsn.max(snapshotEnd.orElse(Lsn.ZERO), end)),
+                Optional.of(bytes),
+                live,
+                archive,
+                trim);
+    }
+
+    public Measures withStoredBytes(long bytes) {
+        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim);
+    }
+
+    public Measures with(Live changed) {
+        return new Measures(walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim);
+    }
+
+    public Measures with(Archive changed) {
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim);
+    }
+
+    public Measures with(Trim changed) {
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed));
     }
 }

@@ -7,5 +7,7 @@ public enum StopCause {
     /** By request. */
     REQUESTED,
     /** The database's actor leaves this node. */
-    MOVING
+    MOVING,
+    /** A restore replaces the timeline. */
+    RESTORE
 }

@@ -1,0 +1,341 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Has a database's WAL copied to object storage: every few seconds while a writer runs, completely once it has ended,
+ * and at once for a caller that needs every acknowledged commit there.
+ *
+ * <p>The end of a sleeping database's WAL is the position that the next generation's promises establish. Once that is
+ * archived, the fact is persisted, and later incarnations of the actor need no Safekeeper to know it.
+ */
+final class Archiving {
+
+    /** With the quorum's report every second and two uploads, the archive stays within 10 s of the commits. */
+    private static final Duration INTERVAL = Duration.ofSeconds(3);
+
+    /** Most actors start because a client wakes their database, which makes a search for the end unnecessary. */
+    private static final Duration END_DELAY = Duration.ofSeconds(1);
+
+    /** The quorum cannot confirm a position for a moment while a writer starts, stops or is replaced. */
+    private static final Duration CONFIRM_AGAIN = Duration.ofMillis(50);
+
+    private static final int MOST_CALLERS = 1000;
+
+    /**
+     * WAL that is to be archived.
+     *
+     * @param at it has every commit that was acknowledged before this time
+     * @param callers the number of the last caller for which it is enough
+     * @param promised if not 0, the generation whose promises prove that {@code generation} has no further WAL
+     */
+    record Upload(TimelineBase base, QuorumEvent.Advanced wal, Instant at, long callers, int promised) {}
+
+    /** @param then gets true if the archive has caught up, and false at the deadline */
+    private record Caller(long number, Instant deadline, boolean needsProof, BiConsumer<Existing, Boolean> then) {}
+
+    private final DatabaseContext actor;
+    private final QuorumChild quorum;
+    private final StorageProgress storage;
+    private final Boot boot;
+    private final CatalogProjection projection;
+
+    private final List<Caller> callers = new ArrayList<>();
+    private long lastCaller;
+
+    /** The number of the last caller for which a position is confirmed, or is being confirmed. */
+    private long confirmedCallers;
+
+    private Optional<Upload> next = Optional.empty();
+    private Optional<Upload> running = Optional.empty();
+
+    /** Uploads that have failed in a row, and why the last one did. */
+    private int failures;
+
+    private Optional<String> lastFailure = Optional.empty();
+
+    /** Requests for promises since the database fell asleep. */
+    private int searches;
+
+    Archiving(
+            DatabaseContext actor,
+            QuorumChild quorum,
+            StorageProgress storage,
+            Boot boot,
+            CatalogProjection projection) {
+        this.actor = actor;
+        this.quorum = quorum;
+        this.storage = storage;
+        this.boot = boot;
+        this.projection = projection;
+    }
+
+    /** Returns true if no generation runs, and object storage has all WAL of the timeline. */
+    static boolean isComplete(Existing database, Measures known) {
+        return database.isAsleep()
+                && (!database.hasStarted()
+                        || known.archive()
+                                .filter(archive -> archive.generation() == database.generation())
+                                .isPresent());
+    }
+
+    boolean isComplete(Existing database) {
+        return isComplete(database, storage.known(database));
+    }
+
+    Optional<String> lastFailure() {
+        return lastFailure;
+    }
+
+    void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
+        if (actor.services().history().isPresent() && advanced.end().isAfter(newestEnd(database))) {
+            offer(new Upload(database.made().timeline(), advanced, actor.now(), 0, 0));
+            if (running.isEmpty() && !actor.timers().isActive(Timer.ARCHIVE)) {
+                actor.timers().start(Timer.ARCHIVE, INTERVAL);
+            }
+        }
+    }
+
+    private Lsn newestEnd(Existing database) {
+        return next.or(() -> running)
+                .map(upload -> upload.wal().end())
+                .orElseGet(() -> Window.archivedEnd(database, storage.known(database)));
+    }
+
+    /** A later position is enough for the callers of an earlier one. */
+    private void offer(Upload upload) {
+        Upload other = next.orElse(upload);
+        Upload later = other.wal().end().isAfter(upload.wal().end()) ? other : upload;
+        next = Optional.of(new Upload(
+                later.base(), later.wal(), later.at(), Math.max(upload.callers(), other.callers()), later.promised()));
+    }
+
+    /**
+     * Calls {@code then} when object storage has every commit that was acknowledged before now, or after the limit.
+     *
+     * @param needsProof the caller must not get the outdated view of an actor that the cluster has already replaced
+     */
+    void catchUp(Existing database, Duration limit, boolean needsProof, BiConsumer<Existing, Boolean> then) {
+        if (callers.size() >= MOST_CALLERS) {
+            then.accept(database, false);
+            return;
+        }
+        callers.add(new Caller(++lastCaller, actor.now().plus(limit), needsProof, then));
+        actor.tellSelf(new Database.FromHistory(HistoryEvent.Proceed.INSTANCE));
+    }
+
+    /** Uploads what the writer has committed, without waiting for the result: the actor is about to leave its node. */
+    void flush(Existing database) {
+        if (database.lifecycle() == Lifecycle.READY) {
+            catchUp(database, INTERVAL, false, (state, done) -> {});
+        }
+    }
+
+    /** @param urgent clients are waiting for the complete archive */
+    Step.Go proceed(Existing database, boolean urgent) {
+        if (isComplete(database)) {
+            searches = 0;
+            return answerAll(database);
+        }
+        if (database.isAsleep()) {
+            findEnd(database, urgent || !callers.isEmpty());
+        } else if (confirmedCallers < lastCaller && !callers.isEmpty()) {
+            confirm(database);
+        }
+        return Step.NOTHING;
+    }
+
+    /** The journal refuses the event of an actor that another incarnation has overtaken, which may have a writer. */
+    private Step.Go answerAll(Existing database) {
+        long last = lastCaller;
+        return callers.stream().anyMatch(Caller::needsProof)
+                ? Step.go(
+                        "a moment is located",
+                        state -> answer(state, caller -> caller.number() <= last, true),
+                        new TimelineMeasured(storage.known(database), Optional.empty(), actor.now()))
+                : Step.act(() -> answer(database, caller -> true, true));
+    }
+
+    private void answer(Existing database, Predicate<Caller> which, boolean caughtUp) {
+        List<Caller> answered = callers.stream().filter(which).toList();
+        callers.removeIf(which);
+        answered.forEach(caller -> caller.then().accept(database, caughtUp));
+    }
+
+    /** Answers the callers whose time is up, and sets the timer for the others. */
+    void watchDeadlines(Existing database) {
+        Instant now = actor.now();
+        answer(database, caller -> !caller.deadline().isAfter(now), false);
+        callers.stream()
+                .map(Caller::deadline)
+                .min(Comparator.naturalOrder())
+                .ifPresent(first -> actor.timers().start(Timer.CATCH_UP_DEADLINE, Duration.between(now, first)));
+    }
+
+    /** Answers all callers now. */
+    void giveUp(Existing database) {
+        answer(database, caller -> true, false);
+    }
+
+    // ---- a running writer ---------------------------------------------------------------------------------------
+
+    private void confirm(Existing database) {
+        long asked = lastCaller;
+        Instant at = actor.now();
+        confirmedCallers = asked;
+        actor.pipe(
+                () -> quorum.confirm(database.generation()), outcome -> new HistoryEvent.Confirmed(asked, at, outcome));
+    }
+
+    void onConfirmed(Existing database, HistoryEvent.Confirmed confirmed) {
+        Optional<QuorumEvent.Advanced> wal =
+                confirmed.outcome() instanceof Outcome.Ok<Optional<QuorumEvent.Advanced>> ok
+                        ? ok.value()
+                        : Optional.empty();
+        if (wal.filter(known -> known.generation() >= database.timelines().firstGeneration())
+                .isPresent()) {
+            storage.onWalEnd(wal.get().end());
+            offer(new Upload(database.made().timeline(), wal.get(), confirmed.at(), confirmed.callers(), 0));
+            upload();
+        } else if (database.isAsleep()) {
+            confirmedCallers = 0;
+        } else {
+            actor.timers().start(Timer.FIND_END, CONFIRM_AGAIN);
+        }
+    }
+
+    // ---- a sleeping database ------------------------------------------------------------------------------------
+
+    private void findEnd(Existing database, boolean urgent) {
+        Optional<QuorumReply.Prepared> promises = boot.promisesAhead();
+        if (promises.isPresent()) {
+            onEndFound(database, promises.get());
+            return;
+        }
+        if (boot.awaitsPromisesAhead()) {
+            return;
+        }
+        if (urgent && searches == 0) {
+            search(database);
+        } else if (!actor.timers().isActive(Timer.FIND_END)) {
+            Duration wait = actor.timings().backOff(searches);
+            actor.timers().start(Timer.FIND_END, urgent ? wait : wait.plus(END_DELAY));
+        }
+    }
+
+    private void search(Existing database) {
+        searches++;
+        if (actor.histories().isReachable()) {
+            boot.prepareAhead(database);
+        }
+    }
+
+    /** Handles {@link Timer#FIND_END}. */
+    void onSearchDue(Existing database, boolean mayAskForPromises) {
+        confirmedCallers = 0;
+        if (mayAskForPromises
+                && database.isAsleep()
+                && !isComplete(database)
+                && !boot.awaitsPromisesAhead()
+                && boot.promisesAhead().isEmpty()) {
+            search(database);
+        }
+    }
+
+    private void onEndFound(Existing database, QuorumReply.Prepared promises) {
+        if (next.or(() -> running)
+                .filter(upload -> upload.promised() == promises.generation())
+                .isPresent()) {
+            return;
+        }
+        searches = 0;
+        QuorumEvent.Advanced wal = new QuorumEvent.Advanced(
+                database.generation(), promises.history(), promises.end(), promises.sources(), true);
+        storage.onEndFound(database, wal);
+        offer(new Upload(database.made().timeline(), wal, actor.now(), 0, promises.generation()));
+        upload();
+    }
+
+    // ---- uploads ------------------------------------------------------------------------------------------------
+
+    /** Starts the next upload, unless one is running. */
+    void upload() {
+        if (running.isPresent() || next.isEmpty()) {
+            return;
+        }
+        Upload upload = next.get();
+        running = next;
+        next = Optional.empty();
+        actor.timers().cancel(Timer.ARCHIVE);
+        QuorumEvent.Advanced wal = upload.wal();
+        actor.pipe(
+                () -> actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources()),
+                outcome -> new HistoryEvent.Archived(upload, outcome));
+    }
+
+    Step.Go onArchived(Existing database, HistoryEvent.Archived archived) {
+        Upload upload = archived.upload();
+        if (running.filter(upload::equals).isEmpty()) {
+            return actor.ignoreStale(archived);
+        }
+        running = Optional.empty();
+        if (archived.outcome() instanceof Outcome.Failed<?> failed) {
+            onFailed(upload, failed.reason());
+            return Step.NOTHING;
+        }
+        if (lastFailure.isPresent()) {
+            actor.log().info("the WAL is archived again");
+        }
+        failures = 0;
+        lastFailure = Optional.empty();
+        boolean last = upload.promised() > 0;
+        storage.onArchived(
+                database,
+                new Measures.Archive(
+                        upload.wal().end(), upload.at(), last ? upload.wal().generation() : 0, upload.promised()));
+        answer(database, caller -> caller.number() <= upload.callers(), true);
+        if (next.filter(waiting -> waiting.callers() > 0 || waiting.promised() > 0)
+                .isPresent()) {
+            upload();
+        } else if (next.isPresent()) {
+            actor.timers().start(Timer.ARCHIVE, INTERVAL);
+        }
+        return last ? projection.onMeasured(database) : Step.NOTHING;
+    }
+
+    private void onFailed(Upload upload, String reason) {
+        if (failures++ == 0) {
+            actor.log().warn("cannot archive the WAL, will retry: reason={}", reason);
+        }
+        lastFailure = Optional.of(reason);
+        Optional<Upload> later = next;
+        next = Optional.of(upload);
+        later.ifPresent(this::offer);
+        actor.timers().start(Timer.ARCHIVE, actor.timings().backOff(failures));
+    }
+
+    /** Forgets the timeline, which was replaced or is being deleted. Callers go on waiting. */
+    void forget() {
+        next = Optional.empty();
+        running = Optional.empty();
+        confirmedCallers = 0;
+        searches = 0;
+        actor.timers().cancel(Timer.ARCHIVE);
+        actor.timers().cancel(Timer.FIND_END);
+    }
+}

@@ -1,0 +1,102 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import java.util.Optional;
+
+/**
+ * Passes the messages about a database's history to the parts that they concern. After each of them, and after every
+ * persisted event, it lets those parts take their next step.
+ */
+final class HistoryEventHandler {
+
+    private final DatabaseContext actor;
+    private final Stopping stopping;
+    private final Archiving archiving;
+    private final Restoration restoration;
+    private final Expiry expiry;
+
+    HistoryEventHandler(
+            DatabaseContext actor, Stopping stopping, Archiving archiving, Restoration restoration, Expiry expiry) {
+        this.actor = actor;
+        this.stopping = stopping;
+        this.archiving = archiving;
+        this.restoration = restoration;
+        this.expiry = expiry;
+    }
+
+    /** Lets the parts look at the state after the current message. */
+    void proceedLater() {
+        if (actor.services().history().isPresent()) {
+            actor.tellSelf(new Database.FromHistory(HistoryEvent.Proceed.INSTANCE));
+        }
+    }
+
+    Step.Go onEvent(Existing database, HistoryEvent event) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.act(() -> onDeleting(database));
+        }
+        if (!(event instanceof HistoryEvent.Proceed)) {
+            proceedLater();
+        }
+        return switch (event) {
+            case HistoryEvent.Proceed proceed -> proceed(database);
+            case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
+            case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
+            case HistoryEvent.SealEnded ended -> Step.act(() -> restoration.onSealEnded(database, ended));
+            case HistoryEvent.Discarded discarded -> restoration.onDiscarded(discarded);
+            case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
+            case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
+        };
+    }
+
+    /** A step that persists something ends the round, and its events begin the next. */
+    private Step.Go proceed(Existing database) {
+        archiving.watchDeadlines(database);
+        if (stopping.isLeaving()) {
+            return database.isAsleep() ? Step.NOTHING : archiving.proceed(database, false);
+        }
+        Optional<Step.Go> deletion = expiry.deleteIfExpired(database);
+        if (deletion.isPresent()) {
+            return deletion.get();
+        }
+        expiry.proceed(database);
+        Step.Go restore = restoration.proceed(database);
+        if (!restore.events().isEmpty() || !hasQuorum(database)) {
+            return restore;
+        }
+        restore.then().accept(database);
+        return archiving.proceed(database, restoration.holdsWakes(database));
+    }
+
+    private boolean hasQuorum(Existing database) {
+        return database.lifecycle() != Lifecycle.CREATING && !Restoration.needsRecovery(database, actor.services());
+    }
+
+    void onElapsed(Existing database, Timer timer) {
+        if (database.lifecycle() != Lifecycle.DELETING) {
+            switch (timer) {
+                case ARCHIVE -> archiving.upload();
+                case FIND_END -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database));
+                case RESTORE_DEADLINE -> restoration.onDeadline(database);
+                case RESTORE_ANSWER -> restoration.answer(database);
+                default -> {} // The other timers only end a wait.
+            }
+        }
+        proceedLater();
+    }
+
+    /** The next incarnation of the actor continues a restore. */
+    void onLeave(Existing database) {
+        if (actor.services().history().isPresent()) {
+            restoration.answer(database);
+            archiving.flush(database);
+        }
+    }
+
+    private void onDeleting(Existing database) {
+        archiving.forget();
+        archiving.giveUp(database);
+        restoration.answer(new DatabaseReply.Conflict("the database is being deleted"));
+    }
+}

@@ -1,0 +1,13 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.storage.history.TimelineHistories;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * What Database actors need to archive, branch and restore.
+ *
+ * @param recovery how often the platform was recovered from its bucket
+ * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
+ */
+public record HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {}

@@ -1,0 +1,360 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Gives a database another timeline: for a restore or a reset, and after the platform was recovered from its bucket.
+ *
+ * <pre>
+ * RestoreStarted -> seal, while the writer serves -> transactions finish, new ones wait -> writer killed
+ *                -> promises on the old timeline, and its end archived -> TimelineReplaced -> TimelineCreated -> wake
+ * </pre>
+ *
+ * The promises keep an old writer that still runs somewhere from acknowledging a commit. A recovery has no writer and
+ * no Safekeepers to ask, so it goes from the seal to {@code TimelineReplaced}. Only the two ends are persisted: an actor
+ * that recovers asks for the seal again, and gets the same result.
+ */
+final class Restoration {
+
+    /** The time that running transactions get. Their work is about to be undone, so it only spares them an error. */
+    private static final Duration DRAIN = Duration.ofMillis(300);
+
+    /** After this time the restore fails, and clients continue on the old timeline. */
+    private static final Duration SWITCH_LIMIT = Duration.ofSeconds(25);
+
+    /** Shorter than the API's limit for a request. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+
+    private static final int MOST_ATTEMPTS = 8;
+
+    /** Each of them is in the actor's state. */
+    private static final int MOST_FORMER_TIMELINES = 1000;
+
+    private sealed interface Stage {}
+
+    /** No seal is running. If one is needed, it begins when {@link Timer#RESTORE_PAUSE} is over. */
+    private record Idle() implements Stage {}
+
+    private record Sealing(TimelineId timeline) implements Stage {}
+
+    /** @param frozen the pools were told to hold new transactions back */
+    private record Switching(Sealed sealed, boolean frozen) implements Stage {}
+
+    /** The restore has failed, and its timeline is being deleted. */
+    private record Discarding(String reason, boolean asked) implements Stage {}
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
+    private final StorageProgress storage;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final Creation creation;
+    private final Archiving archiving;
+    private final TimelineDisposal disposal;
+
+    private Stage stage = new Idle();
+    private int failures;
+    private Optional<ActorRef<DatabaseReply>> caller = Optional.empty();
+
+    Restoration(
+            DatabaseContext actor,
+            PoolsChild pools,
+            QuorumChild quorum,
+            StorageProgress storage,
+            Boot boot,
+            DatabaseStatus status,
+            Stopping stopping,
+            Creation creation,
+            Archiving archiving,
+            TimelineDisposal disposal) {
+        this.actor = actor;
+        this.pools = pools;
+        this.quorum = quorum;
+        this.storage = storage;
+        this.boot = boot;
+        this.status = status;
+        this.stopping = stopping;
+        this.creation = creation;
+        this.archiving = archiving;
+        this.disposal = disposal;
+    }
+
+    /** Returns true if the database's timeline was on Safekeepers that the platform has lost. */
+    static boolean needsRecovery(Existing database, DatabaseServices services) {
+        return database.base().isPresent() && database.timelines().recovery() < services.recovery();
+    }
+
+    /** Returns true from the start of a restore or recovery until the new timeline can be used. */
+    static boolean isUnderWay(Existing database, DatabaseServices services) {
+        return database.timelines().restoring().isPresent()
+                || needsRecovery(database, services)
+                || (database.lifecycle() == Lifecycle.CREATING
+                        && database.timelines().replacedAt().isPresent());
+    }
+
+    /** Returns true while no writer may start on the current timeline. */
+    boolean holdsWakes(Existing database) {
+        return stage instanceof Switching || needsRecovery(database, actor.services());
+    }
+
+    Step.Go onRestore(Existing database, Database.Restore restore) {
+        Optional<String> refusal = refusal(database);
+        if (refusal.isPresent()) {
+            return Step.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
+        }
+        return Step.go(
+                "restore requested",
+                state -> {
+                    failures = 0;
+                    caller = Optional.of(restore.replyTo());
+                    actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+                },
+                new RestoreStarted(SealPlans.id(UUID.randomUUID()).value(), restore.from(), actor.now()));
+    }
+
+    private Optional<String> refusal(Existing database) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Optional.of("the database is being deleted");
+        }
+        if (isUnderWay(database, actor.services())) {
+            return Optional.of("the database is being restored already: wait until that is over");
+        }
+        if (database.lifecycle() == Lifecycle.CREATING) {
+            return Optional.of("the database is still being created");
+        }
+        return database.timelines().former().size() < MOST_FORMER_TIMELINES
+                ? Optional.empty()
+                : Optional.of(
+                        "the database's history has " + MOST_FORMER_TIMELINES
+                                + " restores, which is the limit: shorten its history_retention, or wait until some have left it");
+    }
+
+    /** Tells the caller how things stand, if one waits. */
+    void answer(Existing database) {
+        answer(status.accepted(database));
+    }
+
+    void answer(DatabaseReply reply) {
+        caller.ifPresent(replyTo -> replyTo.tell(reply));
+        caller = Optional.empty();
+        actor.timers().cancel(Timer.RESTORE_ANSWER);
+    }
+
+    Step.Go proceed(Existing database) {
+        if (!isUnderWay(database, actor.services())) {
+            return Step.act(() -> answer(database));
+        }
+        boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
+        return switch (stage) {
+            case Idle idle ->
+                paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(this::seal));
+            case Sealing sealing -> Step.NOTHING;
+            case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
+            case Discarding discarding ->
+                paused || discarding.asked() ? Step.NOTHING : Step.act(() -> discard(database, discarding));
+        };
+    }
+
+    // ---- the seal -----------------------------------------------------------------------------------------------
+
+    /** A recovery drops a restore that was in progress, because the lost platform may have written to its timeline. */
+    private Optional<SealRequest> request(Existing database) {
+        Measures known = storage.known(database);
+        return needsRecovery(database, actor.services())
+                ? Optional.of(
+                        SealPlans.recovery(database, known, actor.services().recovery()))
+                : database.timelines().restoring().map(restore -> SealPlans.restore(database, known, restore));
+    }
+
+    private void seal(SealRequest request) {
+        stage = new Sealing(request.timeline());
+        actor.pipe(
+                () -> actor.histories().seal(request),
+                outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
+    }
+
+    void onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
+        if (!stage.equals(new Sealing(ended.timeline()))) {
+            return;
+        }
+        switch (ended.outcome()) {
+            case Outcome.Failed<HistoryAnswer.OfSeal> failed -> onSealFailed(database, failed.reason(), false);
+            case Outcome.Ok<HistoryAnswer.OfSeal> ok -> {
+                switch (ok.value()) {
+                    case HistoryAnswer.SealRefused refused -> onSealFailed(database, refused.reason(), true);
+                    case HistoryAnswer.SealMade made -> {
+                        stage = new Switching(made.sealed(), false);
+                        actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+                    }
+                }
+            }
+        }
+    }
+
+    /** A recovery never gives up, because the database has nothing else. */
+    private void onSealFailed(Existing database, String reason, boolean refused) {
+        failures++;
+        actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
+        boolean recovery = needsRecovery(database, actor.services());
+        if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
+            stage = new Discarding(reason, false);
+            return;
+        }
+        stage = new Idle();
+        status.setRestoreTrouble(
+                Optional.of((recovery ? "cannot recover the database: " : "the restore is delayed: ") + reason));
+        if (refused) {
+            pools.refuseUnrecoverable(database);
+        }
+        actor.timers()
+                .start(
+                        Timer.RESTORE_PAUSE,
+                        refused ? actor.timings().errorPause() : actor.timings().backOff(failures));
+    }
+
+    // ---- the switch ---------------------------------------------------------------------------------------------
+
+    private Step.Go switchOver(Existing database, Switching switching) {
+        if (needsRecovery(database, actor.services())) {
+            return replace(
+                    database,
+                    switching.sealed(),
+                    Optional.empty(),
+                    switching.sealed().cut());
+        }
+        if (archiving.isComplete(database)) {
+            Optional<Source> from = database.timelines()
+                    .restoring()
+                    .map(restore -> restore.from().source());
+            return replace(database, switching.sealed(), from, Window.archivedEnd(database, storage.known(database)));
+        }
+        if (!switching.frozen()
+                && stopping.canDrain(database)
+                && !database.scaleState().hasCandidate()) {
+            stage = new Switching(switching.sealed(), true);
+            pools.freeze(database, SWITCH_LIMIT);
+            actor.timers().start(Timer.RESTORE_PAUSE, DRAIN);
+            return Step.NOTHING;
+        }
+        return stopping.stopForRestore(database);
+    }
+
+    /** Returns true if the pools' next report on a freeze is for the restore. */
+    boolean isDraining(Existing database) {
+        return stage instanceof Switching switching
+                && switching.frozen()
+                && database.lifecycle() == Lifecycle.READY
+                && !database.scaleState().frozen();
+    }
+
+    void onDrained() {
+        actor.timers().cancel(Timer.RESTORE_PAUSE);
+    }
+
+    /** @param from empty for a recovery */
+    private Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
+        Instant now = actor.now();
+        Measures known = storage.known(database);
+        Replacement replacement = SealPlans.replacement(database.spec(), from, sealed);
+        long inherited = known.live().map(live -> live.own() + live.shared()).orElse(0L);
+        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), inherited));
+        int lastGeneration = Math.max(
+                database.nextGeneration() - 1,
+                known.archive().map(Measures.Archive::promised).orElse(0));
+        return Step.go(
+                replacement.kind().name().toLowerCase(Locale.ROOT) + " to " + replacement.toLsn(),
+                state -> onReplaced(state, database.made(), from.isPresent()),
+                new TimelineReplaced(
+                        StoredBase.of(SealPlans.base(sealed)),
+                        actor.services().recovery(),
+                        lastGeneration,
+                        formerEnd,
+                        known.storedBytes().orElse(0L),
+                        replacement,
+                        known.trim().map(measures::with).orElse(measures),
+                        now));
+    }
+
+    private void onReplaced(Existing database, Base former, boolean restored) {
+        end();
+        boot.forgetTimeline();
+        quorum.stop();
+        storage.forget();
+        archiving.forget();
+        pools.tell(PoolsCommand.Admit.INSTANCE);
+        if (restored) {
+            disposal.deleteFromSafekeepers(former);
+        }
+        creation.resume(database);
+    }
+
+    private void end() {
+        stage = new Idle();
+        status.setRestoreTrouble(Optional.empty());
+        actor.timers().cancel(Timer.RESTORE_PAUSE);
+        actor.timers().cancel(Timer.RESTORE_DEADLINE);
+    }
+
+    // ---- a restore that fails -----------------------------------------------------------------------------------
+
+    void onDeadline(Existing database) {
+        if (!(stage instanceof Switching) || needsRecovery(database, actor.services())) {
+            return;
+        }
+        stage = new Discarding(
+                "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: "
+                        + archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer"),
+                false);
+        if (database.isAsleep()) {
+            stopping.onStopped();
+        }
+    }
+
+    private void discard(Existing database, Discarding discarding) {
+        TimelineId timeline =
+                new TimelineId(database.timelines().restoring().orElseThrow().timelineId());
+        stage = new Discarding(discarding.reason(), true);
+        actor.pipe(
+                () -> actor.services().timelines().delete(timeline),
+                outcome -> new HistoryEvent.Discarded(timeline, outcome));
+    }
+
+    Step.Go onDiscarded(HistoryEvent.Discarded discarded) {
+        if (!(stage instanceof Discarding discarding) || !discarding.asked()) {
+            return actor.ignoreStale(discarded);
+        }
+        String reason = "the restore has failed, and the database is unchanged: " + discarding.reason();
+        if (discarded.outcome() instanceof Outcome.Failed<?>) {
+            stage = new Discarding(discarding.reason(), false);
+            status.setRestoreTrouble(Optional.of(reason));
+            return Step.act(() ->
+                    actor.timers().start(Timer.RESTORE_PAUSE, actor.timings().backOff(++failures)));
+        }
+        end();
+        return Step.go(
+                reason, state -> answer(new DatabaseReply.Conflict(reason)), new RestoreFailed(reason, actor.now()));
+    }
+}

@@ -1,0 +1,76 @@
+package io.spg99.lifecycle.database;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The persistent facts about a database's timelines, if it is a branch, was restored or was recovered.
+ *
+ * @param firstGeneration the first number of the current timeline
+ * @param recovery the number of the platform's last recovery when the current timeline began
+ * @param replacedAt when the current timeline replaced the one before it
+ * @param branchedAt of a branch: the parent's moment at which it was made or last reset, if its time is known
+ * @param former those that restores have left and that are still in the history, oldest first
+ */
+@JsonInclude(JsonInclude.Include.NON_ABSENT)
+record Timelines(
+        int firstGeneration,
+        int recovery,
+        Optional<Instant> replacedAt,
+        Optional<Instant> branchedAt,
+        Optional<Lsn> branchedLsn,
+        Optional<RestoreStarted> restoring,
+        List<Former> former) {
+
+    static final Timelines INITIAL = new Timelines(
+            TimelineBase.CREATION + 1,
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+
+    /** A timeline that was the database's from {@code since} until {@code replacement} happened. */
+    record Former(StoredBase base, Instant since, Instant until, Lsn end, long storedBytes, Replacement replacement) {}
+
+    Timelines {
+        former = List.copyOf(former);
+    }
+
+    Timelines begun(int number, Optional<Instant> at, Optional<Lsn> lsn) {
+        return new Timelines(firstGeneration, number, replacedAt, at, lsn, restoring, former);
+    }
+
+    Timelines restoring(Optional<RestoreStarted> restore) {
+        return new Timelines(firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, restore, former);
+    }
+
+    /** @param fromParent the replacement has reset a branch from its parent */
+    Timelines replaced(TimelineReplaced event, Former left, boolean fromParent) {
+        return new Timelines(
+                event.lastGeneration() + 1,
+                event.recovery(),
+                Optional.of(event.at()),
+                fromParent ? event.replacement().toTime() : branchedAt,
+                fromParent ? Optional.of(event.replacement().toLsn()) : branchedLsn,
+                Optional.empty(),
+                Stream.concat(former.stream(), Stream.of(left)).toList());
+    }
+
+    Timelines without(String timelineId) {
+        List<Former> rest = former.stream()
+                .filter(one -> !one.base().timelineId().equals(timelineId))
+                .toList();
+        return new Timelines(firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, restoring, rest);
+    }
+}

@@ -1,0 +1,39 @@
+package io.spg99.lifecycle.database.event;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Why a database got another timeline, and what that holds.
+ *
+ * @param databaseName of the database whose history was used
+ * @param toTime the moment that was asked for, or else the time of the last commit that was kept
+ * @param toLsn where that history was cut
+ */
+@JsonInclude(JsonInclude.Include.NON_EMPTY)
+public record Replacement(
+        Kind kind,
+        String databaseId,
+        String databaseName,
+        Optional<Instant> toTime,
+        Lsn toLsn,
+        List<String> preparedTransactions) {
+
+    /** The names are wire format: do not rename. */
+    public enum Kind {
+        /** To a moment of its own history. */
+        RESTORE,
+        /** To a moment of another database's history. */
+        RESET,
+        /** To the end of its archive, after the Safekeepers were lost. */
+        RECOVERY
+    }
+
+    public Replacement {
+        preparedTransactions = List.copyOf(Objects.requireNonNullElse(preparedTransactions, List.of()));
+    }
+}

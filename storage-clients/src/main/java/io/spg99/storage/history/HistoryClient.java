@@ -1,0 +1,130 @@
+package io.spg99.storage.history;
+
+import io.spg99.storage.pageserver.PageserverDirectory;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+
+/**
+ * Reaches the history services that the receptionist knows. A timeline's requests go to the node of its Pageserver,
+ * whose cache has its layers. One instance serves a whole node: spawn {@link #follow} once.
+ */
+public final class HistoryClient implements TimelineHistories {
+
+    /** Pageservers of earlier releases do not register under this key, so they get no message that they cannot read. */
+    public static final ServiceKey<HistoryCommand> KEY = ServiceKey.create(HistoryCommand.class, "spg99-history");
+
+    /** A service answers within this time, if only with {@link HistoryAnswer.Working}. */
+    public static final Duration ANSWER_TIME = Duration.ofSeconds(2);
+
+    private static final Duration SILENCE = ANSWER_TIME.multipliedBy(3);
+
+    private final PageserverDirectory pageservers;
+    private final Scheduler scheduler;
+
+    private volatile List<ActorRef<HistoryCommand>> reachable = List.of();
+
+    public HistoryClient(PageserverDirectory pageservers, Scheduler scheduler) {
+        this.pageservers = pageservers;
+        this.scheduler = scheduler;
+    }
+
+    /** Keeps the list of services up to date. */
+    public Behavior<Receptionist.Listing> follow() {
+        return Behaviors.setup(context -> {
+            context.getSystem().receptionist().tell(Receptionist.subscribe(KEY, context.getSelf()));
+            return Behaviors.receiveMessage(listing -> {
+                reachable = listing.getServiceInstances(KEY).stream().sorted().toList();
+                return Behaviors.same();
+            });
+        });
+    }
+
+    @Override
+    public boolean isReachable() {
+        return !reachable.isEmpty();
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.Archived> archive(
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
+        return ask(
+                base.timeline(),
+                HistoryAnswer.Archived.class,
+                replyTo -> new HistoryCommand.Archive(base, history, end, sources, replyTo));
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request) {
+        return ask(
+                request.source().timeline(),
+                HistoryAnswer.OfSeal.class,
+                replyTo -> new HistoryCommand.Seal(request, replyTo));
+    }
+
+    @Override
+    public CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom) {
+        return ask(
+                        base.timeline(),
+                        HistoryAnswer.Collected.class,
+                        replyTo -> new HistoryCommand.Collect(base, keepFrom, replyTo))
+                .thenApply(HistoryAnswer.Collected::retained);
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.Listed> commits(
+            TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
+        return ask(
+                base.timeline(),
+                HistoryAnswer.Listed.class,
+                replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, replyTo));
+    }
+
+    private <T> CompletionStage<T> ask(
+            TimelineId timeline, Class<T> expected, Function<ActorRef<HistoryAnswer>, HistoryCommand> command) {
+        Optional<ActorRef<HistoryCommand>> service = serviceOf(timeline);
+        if (service.isEmpty()) {
+            return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
+        }
+        return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
+                .exceptionally(failure ->
+                        new HistoryAnswer.Failed("the Pageserver has not answered for " + SILENCE.toSeconds() + " s"))
+                .thenCompose(answer -> {
+                    if (answer instanceof HistoryAnswer.Failed failed) {
+                        return CompletableFuture.failedStage(new IOException(failed.reason()));
+                    }
+                    return answer instanceof HistoryAnswer.Working
+                            ? ask(timeline, expected, command)
+                            : CompletableFuture.completedStage(expected.cast(answer));
+                });
+    }
+
+    /** Any service can do the work, if the timeline's own Pageserver has none. */
+    private Optional<ActorRef<HistoryCommand>> serviceOf(TimelineId timeline) {
+        List<ActorRef<HistoryCommand>> services = reachable;
+        Optional<Address> node =
+                pageservers.of(timeline).map(pageserver -> pageserver.path().address());
+        return services.stream()
+                .filter(service -> node.filter(service.path().address()::equals).isPresent())
+                .findFirst()
+                .or(() -> services.stream().findFirst());
+    }
+}

@@ -1,0 +1,29 @@
+package io.spg99.storage.history;
+
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Port: the history services of the cluster. No method blocks. A stage fails if a later call may succeed; see
+ * {@link HistoryCommand} for the arguments.
+ */
+public interface TimelineHistories {
+
+    /** Returns false while no Pageserver offers the service. */
+    boolean isReachable();
+
+    CompletionStage<HistoryAnswer.Archived> archive(
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources);
+
+    CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request);
+
+    CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom);
+
+    CompletionStage<HistoryAnswer.Listed> commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit);
+}

@@ -1,0 +1,123 @@
+package io.spg99.storage.quorum;
+
+import io.spg99.storage.safekeeper.SafekeeperCommand;
+import io.spg99.storage.safekeeper.SafekeeperDirectory;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.safekeeper.SafekeeperReply;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+
+/**
+ * Answers {@link QuorumCommand.Confirm}. The positions that Safekeepers report by themselves may be older than the
+ * request, so it asks them again.
+ *
+ * <p>An acknowledged commit is on two Safekeepers, so the highest of two or more new answers includes it. That
+ * position may be on one Safekeeper only. The request is answered when the quorum position has reached it.
+ */
+final class Confirmations {
+
+    /**
+     * One round of answers.
+     *
+     * @param wanted the highest position of the first round; empty in that round
+     */
+    record Heard(
+            QuorumCommand.Confirm request, int round, Optional<Lsn> wanted, List<SafekeeperReply.Position> positions)
+            implements QuorumCommand.Private {}
+
+    private static final Duration ANSWER_LIMIT = Duration.ofMillis(250);
+
+    /** About the time of a Safekeeper's flush. */
+    private static final Executor NEXT_ROUND = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
+
+    private static final int MOST_ROUNDS = 8;
+
+    private final ActorContext<QuorumCommand> context;
+    private final TimelineId timeline;
+    private final SafekeeperDirectory safekeepers;
+    private final QuorumProtocol protocol;
+
+    Confirmations(
+            ActorContext<QuorumCommand> context,
+            TimelineId timeline,
+            SafekeeperDirectory safekeepers,
+            QuorumProtocol protocol) {
+        this.context = context;
+        this.timeline = timeline;
+        this.safekeepers = safekeepers;
+        this.protocol = protocol;
+    }
+
+    void onRequest(QuorumCommand.Confirm request) {
+        if (protocol.position(request.generation()).isEmpty()) {
+            request.replyTo().tell(Optional.empty());
+        } else {
+            ask(request, 1, Optional.empty(), Runnable::run);
+        }
+    }
+
+    void onHeard(Heard heard) {
+        heard.positions().forEach(protocol::onReply);
+        QuorumCommand.Confirm request = heard.request();
+        // A Safekeeper that has promised a later generation has ended the following.
+        Optional<QuorumEvent.Advanced> known = protocol.position(request.generation());
+        Optional<Lsn> wanted = heard.wanted().or(() -> highest(heard.positions(), request.generation()));
+        if (known.isEmpty() || wanted.isEmpty()) {
+            request.replyTo().tell(Optional.empty());
+        } else if (!known.get().end().isBefore(wanted.get())) {
+            request.replyTo().tell(known);
+        } else if (heard.round() < MOST_ROUNDS) {
+            ask(request, heard.round() + 1, wanted, NEXT_ROUND);
+        } else {
+            request.replyTo().tell(Optional.empty());
+        }
+    }
+
+    /** WAL of an earlier generation is either before this generation's beginning, or no part of its history. */
+    private static Optional<Lsn> highest(List<SafekeeperReply.Position> positions, int generation) {
+        if (positions.size() < SafekeeperId.QUORUM) {
+            return Optional.empty();
+        }
+        return Optional.of(positions.stream()
+                .filter(position -> position.generation() == generation)
+                .map(SafekeeperReply.Position::flushed)
+                .reduce(Lsn.ZERO, Lsn::max));
+    }
+
+    private void ask(QuorumCommand.Confirm request, int round, Optional<Lsn> wanted, Executor when) {
+        Scheduler scheduler = context.getSystem().scheduler();
+        context.pipeToSelf(
+                CompletableFuture.supplyAsync(() -> askAll(scheduler), when).thenCompose(Function.identity()),
+                (positions, failure) -> new Heard(request, round, wanted, positions == null ? List.of() : positions));
+    }
+
+    /** Any thread may call it. */
+    private CompletionStage<List<SafekeeperReply.Position>> askAll(Scheduler scheduler) {
+        List<CompletableFuture<Optional<SafekeeperReply.Position>>> answers = safekeepers.reachable().values().stream()
+                .map(safekeeper -> AskPattern.<SafekeeperCommand, SafekeeperReply>ask(
+                                safekeeper,
+                                replyTo -> new SafekeeperCommand.GetPosition(timeline, replyTo),
+                                ANSWER_LIMIT,
+                                scheduler)
+                        .handle((reply, failure) -> reply instanceof SafekeeperReply.Position position
+                                ? Optional.of(position)
+                                : Optional.<SafekeeperReply.Position>empty())
+                        .toCompletableFuture())
+                .toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                .thenApply(all -> answers.stream()
+                        .flatMap(answer -> answer.resultNow().stream())
+                        .toList());
+    }
+}

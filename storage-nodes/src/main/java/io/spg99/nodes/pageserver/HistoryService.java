@@ -1,0 +1,196 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.HistoryClient;
+import io.spg99.storage.history.HistoryCommand;
+import io.spg99.storage.history.NotableCommit;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.thread.Blocking;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Archives, seals and collects timelines for their Database actors, and finishes deletions by itself. It keeps nothing
+ * but the work in progress. Each kind of work has threads of its own, so a branch never waits for a snapshot or a
+ * collection, and archiving waits for none of them.
+ */
+public final class HistoryService extends AbstractBehavior<HistoryCommand> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryService.class);
+
+    /** Uploads mostly wait for the bucket. This many keep a thousand busy databases within seconds of their commits. */
+    private static final int ARCHIVERS = 32;
+
+    private static final int READERS = 8;
+    private static final int COLLECTORS = 2;
+    private static final int MOST_WAITING = 100_000;
+    private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
+
+    private final HistoryWork work;
+    private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
+    private final ThreadPoolExecutor sealers =
+            threads("seal", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
+    private final ThreadPoolExecutor readers = threads("history", READERS);
+    private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);
+    private final ThreadPoolExecutor sweeper = threads("sweep", 1);
+
+    private final Cancellable sweeps;
+
+    /** By a key that a repeated request has too. A worker's thread removes its entry. */
+    private final Map<String, CompletableFuture<HistoryAnswer>> running = new ConcurrentHashMap<>();
+
+    public static Behavior<HistoryCommand> create(HistoryWork work) {
+        return Behaviors.setup(context -> new HistoryService(context, work));
+    }
+
+    private HistoryService(ActorContext<HistoryCommand> context, HistoryWork work) {
+        super(context);
+        this.work = work;
+        this.sweeps = context.getSystem()
+                .scheduler()
+                .scheduleWithFixedDelay(
+                        SWEEP_INTERVAL, SWEEP_INTERVAL, this::sweepUnlessBusy, context.getExecutionContext());
+        context.getSystem().receptionist().tell(Receptionist.register(HistoryClient.KEY, context.getSelf()));
+    }
+
+    private static ThreadPoolExecutor threads(String name, int count) {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                count,
+                count,
+                30,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MOST_WAITING),
+                Thread.ofPlatform().daemon().name(name).factory());
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
+    }
+
+    @Override
+    public Receive<HistoryCommand> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(HistoryCommand.class, this::onCommand)
+                .onSignal(PostStop.class, stop -> onPostStop())
+                .build();
+    }
+
+    private Behavior<HistoryCommand> onCommand(HistoryCommand command) {
+        CompletionStage<Void> unused = start(command)
+                .copy()
+                .completeOnTimeout(
+                        new HistoryAnswer.Working(), HistoryClient.ANSWER_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                .thenAccept(command.replyTo()::tell);
+        return this;
+    }
+
+    private CompletableFuture<HistoryAnswer> start(HistoryCommand command) {
+        return switch (command) {
+            case HistoryCommand.Archive archive ->
+                run(key("archive", archive.base().timeline(), archive.end()), archivers, () -> archive(archive));
+            case HistoryCommand.Seal seal ->
+                run(key("seal", seal.request().timeline()), sealers, () -> seal(seal.request()));
+            case HistoryCommand.Collect collect ->
+                run(
+                        key("collect", collect.base().timeline(), collect.keepFrom()),
+                        collectors,
+                        () -> new HistoryAnswer.Collected(work.collect(collect.base(), collect.keepFrom())));
+            case HistoryCommand.ListCommits list ->
+                run(
+                        key("list", list.base().timeline(), list.since(), list.before(), list.limit()),
+                        readers,
+                        () -> list(list));
+        };
+    }
+
+    private static String key(Object... parts) {
+        return Arrays.toString(parts);
+    }
+
+    /** Starts the work unless it is running. The result never fails. */
+    private CompletableFuture<HistoryAnswer> run(String key, Executor threads, Callable<HistoryAnswer> task) {
+        CompletableFuture<HistoryAnswer> known = running.get(key);
+        if (known != null) {
+            return known;
+        }
+        CompletableFuture<HistoryAnswer> result = Blocking.run(threads, task).exceptionally(HistoryService::failed);
+        running.put(key, result);
+        return result.whenComplete((answer, failure) -> running.remove(key, result));
+    }
+
+    private static HistoryAnswer failed(Throwable failure) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        if (cause instanceof IOException) {
+            return new HistoryAnswer.Failed(String.valueOf(cause.getMessage()));
+        }
+        LOG.error("the history service has failed unexpectedly", cause);
+        return new HistoryAnswer.Failed(cause.toString());
+    }
+
+    private HistoryAnswer archive(HistoryCommand.Archive archive) throws IOException {
+        work.archive(archive.base(), archive.history(), archive.end(), archive.sources());
+        return new HistoryAnswer.Archived();
+    }
+
+    private HistoryAnswer seal(SealRequest request) throws IOException {
+        try {
+            return new HistoryAnswer.SealMade(work.seal(request));
+        } catch (SealRefusedException e) {
+            return new HistoryAnswer.SealRefused(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private HistoryAnswer list(HistoryCommand.ListCommits list) throws IOException {
+        Commits found = work.commits(list.base(), list.since(), list.before(), list.limit() + 1);
+        List<NotableCommit> listed = NotableCommit.first(found.notable(), list.limit());
+        return new HistoryAnswer.Listed(
+                new Commits(found.end(), found.lastCommitAt(), listed),
+                listed.size() < found.notable().size());
+    }
+
+    private void sweepUnlessBusy() {
+        if (sweeper.getActiveCount() == 0) {
+            sweeper.execute(this::sweep);
+        }
+    }
+
+    private void sweep() {
+        try {
+            work.sweep();
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot finish the deletion of timelines, will try again in {}: {}",
+                    SWEEP_INTERVAL,
+                    e.getMessage());
+        }
+    }
+
+    private Behavior<HistoryCommand> onPostStop() {
+        sweeps.cancel();
+        List.of(archivers, sealers, readers, collectors, sweeper).forEach(ThreadPoolExecutor::shutdownNow);
+        return this;
+    }
+}

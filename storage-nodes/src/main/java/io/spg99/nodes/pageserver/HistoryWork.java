@@ -1,0 +1,34 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Port: the work that the {@link HistoryService} has done on its threads. All methods block; an interrupt ends them soon. */
+public interface HistoryWork {
+
+    /** See {@link WalUploader#archive}. */
+    void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException;
+
+    /** See {@link Sealer#seal}. */
+    Sealed seal(SealRequest request) throws IOException;
+
+    /** See {@link Collector#collect}. */
+    Retained collect(TimelineBase base, Instant keepFrom) throws IOException;
+
+    /** See {@link CommitReader#read}. */
+    Commits commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit) throws IOException;
+
+    /** See {@link Collector#sweep}. */
+    void sweep() throws IOException;
+}

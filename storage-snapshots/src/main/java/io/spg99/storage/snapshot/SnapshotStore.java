@@ -231,11 +231,20 @@ public final class SnapshotStore {
 
     /** The keys of those objects that belong to this timeline. */
     Set<String> ownKeys(List<Layer> layers, List<TableObject> tableObjects) {
+        Set<String> keys = keys(layers, tableObjects);
+        keys.removeIf(key -> !owns(key));
+        return keys;
+    }
+
+    /** Returns whether this is the key of a layer or run table of this timeline. */
+    public boolean owns(String key) {
+        return key.startsWith(layers());
+    }
+
+    Set<String> keys(List<Layer> layers, List<TableObject> tableObjects) {
         Set<String> keys = new HashSet<>();
         layers.forEach(layer -> keys.add(key(layer.owner(), layer.name())));
         tableObjects.forEach(object -> keys.add(key(object.owner(), object.name())));
-        String prefix = layers();
-        keys.removeIf(key -> !key.startsWith(prefix));
         return keys;
     }
 

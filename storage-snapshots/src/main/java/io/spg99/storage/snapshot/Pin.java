@@ -1,0 +1,85 @@
+package io.spg99.storage.snapshot;
+
+import io.spg99.storage.wal.Lsn;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What a child needs of its parent.
+ *
+ * <pre>
+ * magic u32 "SPGP", version u32, CRC-32C of the body u32, then the body, with numbers and texts as in a manifest:
+ *
+ * 0, or 1 and the position in the WAL
+ * count, then each key as text, in order
+ * </pre>
+ *
+ * @param objects the keys of layers and run tables, which the parent or one of its ancestors owns
+ * @param walFrom where the parent's WAL begins that a seal replays
+ */
+public record Pin(Set<String> objects, Optional<Lsn> walFrom) {
+
+    static final Pin NOTHING = new Pin(Set.of(), Optional.empty());
+
+    private static final int MAGIC = 0x50475053;
+    private static final int VERSION = 1;
+    private static final int HEADER = 12;
+
+    public Pin {
+        objects = Set.copyOf(objects);
+    }
+
+    /** Returns a pin that keeps what this one and the other one keep. */
+    Pin and(Pin other) {
+        Set<String> both = new HashSet<>(objects);
+        both.addAll(other.objects);
+        return new Pin(
+                both,
+                walFrom.map(from -> Lsn.min(from, other.walFrom.orElse(from))).or(other::walFrom));
+    }
+
+    byte[] encode() {
+        BodyWriter out = new BodyWriter();
+        out.number(walFrom.isPresent() ? 1 : 0);
+        walFrom.ifPresent(from -> out.fixed(from.value()));
+        out.number(objects.size());
+        objects.stream().sorted().forEach(out::text);
+        byte[] body = out.toByteArray();
+        return LayerFormat.buffer(HEADER + body.length)
+                .putInt(MAGIC)
+                .putInt(VERSION)
+                .putInt(LayerFormat.crc(body, 0, body.length))
+                .put(body)
+                .array();
+    }
+
+    /** @param key the name to report if these are not the bytes of a pin */
+    static Pin decode(String key, byte[] bytes) throws CorruptSnapshotException {
+        ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+        if (bytes.length < HEADER || header.getInt() != MAGIC || header.getInt() != VERSION) {
+            throw new CorruptSnapshotException(key, "it is not a pin of version " + VERSION);
+        }
+        if (header.getInt() != LayerFormat.crc(bytes, HEADER, bytes.length - HEADER)) {
+            throw new CorruptSnapshotException(key, "its checksum is wrong");
+        }
+        try {
+            BodyReader in = new BodyReader(Arrays.copyOfRange(bytes, HEADER, bytes.length));
+            Optional<Lsn> walFrom = in.upTo(1) == 1 ? Optional.of(new Lsn(in.fixed())) : Optional.empty();
+            Set<String> objects = new HashSet<>();
+            for (int count = in.count(); count > 0; count--) {
+                objects.add(in.text());
+            }
+            in.requireEnd();
+            return new Pin(objects, walFrom);
+        } catch (BufferUnderflowException | IllegalArgumentException e) {
+            CorruptSnapshotException corrupt = new CorruptSnapshotException(key, "it is malformed: " + e.getMessage());
+            corrupt.initCause(e);
+            throw corrupt;
+        }
+    }
+}

@@ -38,7 +38,7 @@ public final class SnapshotStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
 
-    private static final Pattern NAME = Pattern.compile("([0-9A-F]{16})-([0-9A-F]{8})");
+    static final Pattern NAME = Pattern.compile("([0-9A-F]{16})-([0-9A-F]{8})");
 
     private final ObjectStore objects;
     private final TimelineId timeline;
@@ -120,7 +120,7 @@ public final class SnapshotStore {
                 .toList();
     }
 
-    private static Lsn endOf(String name) {
+    public static Lsn endOf(String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
             throw new IllegalArgumentException("not a manifest's name: name=" + name);
@@ -143,7 +143,7 @@ public final class SnapshotStore {
     }
 
     @FunctionalInterface
-    private interface Decoder<T> {
+    interface Decoder<T> {
         T decode(String key, byte[] bytes) throws CorruptSnapshotException;
     }
 

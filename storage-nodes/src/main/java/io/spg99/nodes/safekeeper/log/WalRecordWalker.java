@@ -5,6 +5,7 @@ import io.spg99.storage.wal.WalHistory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Walks the records in a stream of WAL (PostgreSQL 17) and knows where the last complete one ends. Checks what a reader
@@ -41,10 +42,28 @@ public final class WalRecordWalker {
     static final int XLOG_CHECKPOINT_ONLINE = 0x10;
     static final int XLOG_SWITCH = 0x40;
 
+    /** Sees the records that a walker reads. It must not change the position of a buffer or keep one. */
+    public interface Listener {
+
+        /**
+         * Takes the next part of a record's data. The record's checksum is not checked yet.
+         *
+         * @param header the record's header, little endian
+         * @param offset where the part begins, counted from the end of the header
+         */
+        void data(ByteBuffer header, int offset, ByteBuffer part);
+
+        /** The record is complete and correct. Its end includes its padding. */
+        void complete(ByteBuffer header, Lsn begin, Lsn end);
+    }
+
     private final long systemIdentifier;
     private final int segmentSize;
 
     private final WalHistory history;
+
+    /** Null on a Safekeeper, which walks WAL on the path of a commit. */
+    private @Nullable Listener listener;
 
     /** Next byte expected. */
     private Lsn position;
@@ -109,6 +128,14 @@ public final class WalRecordWalker {
         return walker;
     }
 
+    /** Returns a walker that begins at the end of a record, and shows each record to the listener. */
+    public static WalRecordWalker withListener(
+            long systemIdentifier, int segmentSize, WalHistory history, Lsn recordEnd, Listener listener) {
+        WalRecordWalker walker = new WalRecordWalker(systemIdentifier, segmentSize, history, recordEnd, Lsn.ZERO);
+        walker.listener = listener;
+        return walker;
+    }
+
     public Lsn position() {
         return position;
     }
@@ -153,6 +180,20 @@ public final class WalRecordWalker {
             } else {
                 takeData(bytes);
             }
+        }
+    }
+
+    /**
+     * Like {@link #accept(ByteBuffer)}, for bytes that may begin before {@link #position}: it skips those. It leaves the
+     * buffer's position unchanged.
+     */
+    public void accept(Lsn at, ByteBuffer bytes) throws MalformedWalException {
+        long known = position.minus(at);
+        if (known < 0) {
+            throw new MalformedWalException(position, "the next bytes are missing: continuesAt=" + at);
+        }
+        if (known < bytes.remaining()) {
+            accept(bytes.duplicate().position(bytes.position() + (int) known));
         }
     }
 
@@ -260,6 +301,9 @@ public final class WalRecordWalker {
     private void takeData(ByteBuffer bytes) throws MalformedWalException {
         int length = (int) Math.min(recordLength - recordSeen, Math.min(bytes.remaining(), PAGE - pageOffset()));
         ByteBuffer part = bytes.slice(bytes.position(), length);
+        if (listener != null) {
+            listener.data(recordHeader, (int) recordSeen - RECORD_HEADER, part);
+        }
         crc.update(part);
         bytes.position(bytes.position() + length);
         position = position.plus(length);
@@ -300,6 +344,9 @@ public final class WalRecordWalker {
             checkpointBefore = checkpoint;
             checkpoint = recordBegin;
             checkpointEnd = recordEnd;
+        }
+        if (listener != null) {
+            listener.complete(recordHeader, recordBegin, recordEnd);
         }
         headless = false;
         recordSeen = 0;

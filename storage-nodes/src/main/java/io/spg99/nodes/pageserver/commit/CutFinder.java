@@ -1,0 +1,98 @@
+package io.spg99.nodes.pageserver.commit;
+
+import io.spg99.nodes.safekeeper.log.MalformedWalException;
+import io.spg99.nodes.safekeeper.log.WalRecordWalker;
+import io.spg99.storage.safekeeper.WalSink;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Finds where to cut WAL: at the end of the last complete record that ends at or before a limit, and that lies before
+ * the first commit later than a time. The cut is always a prefix of the WAL, also if the writers' clocks stepped back.
+ * If the WAL ends before {@link #isFound} is true, {@link #cut} is the end of its last complete record.
+ */
+public final class CutFinder implements WalSink {
+
+    private final WalRecordWalker walker;
+    private final Lsn limit;
+    private final Optional<Instant> time;
+
+    private Lsn cut;
+    private Lsn lastRecord = Lsn.ZERO;
+    private Optional<Instant> latestCommit = Optional.empty();
+    private boolean laterCommitSeen;
+
+    /** @param from the end of a record, such as a manifest's end; no commit before it may be later than the time */
+    public CutFinder(
+            long systemIdentifier, int segmentSize, WalHistory history, Lsn from, Lsn limit, Optional<Instant> time) {
+        this.limit = limit;
+        this.time = time;
+        this.cut = from;
+        this.walker = WalRecordWalker.withListener(
+                systemIdentifier, segmentSize, history, from, new TransactionRecords(new Progress()));
+    }
+
+    /**
+     * Takes the next WAL, and leaves the buffer's position unchanged. It ignores bytes before its start and after the cut.
+     *
+     * @throws MalformedWalException if the bytes before the cut cannot be WAL
+     */
+    @Override
+    public void accept(Lsn at, ByteBuffer bytes) throws MalformedWalException {
+        if (isFound()) {
+            return;
+        }
+        int length = Long.compareUnsigned(limit.minus(at), bytes.remaining()) < 0
+                ? (int) limit.minus(at)
+                : bytes.remaining();
+        try {
+            walker.accept(at, bytes.slice(bytes.position(), length));
+        } catch (MalformedWalException e) {
+            if (!laterCommitSeen) {
+                throw e;
+            }
+        }
+    }
+
+    /** Whether more WAL cannot change the cut, so that the reader can stop. */
+    public boolean isFound() {
+        return laterCommitSeen || !walker.position().isBefore(limit);
+    }
+
+    /** The end of the last record that the cut keeps. A segment switch ends where the next segment begins. */
+    public Lsn cut() {
+        return cut;
+    }
+
+    /** The beginning of that record, which is the target for redo; empty if the cut is where this finder began. */
+    public Optional<Lsn> lastRecord() {
+        return lastRecord.equals(Lsn.ZERO) ? Optional.empty() : Optional.of(lastRecord);
+    }
+
+    /** The latest time of the commits between the finder's start and the cut; empty if there is none. */
+    public Optional<Instant> latestCommit() {
+        return latestCommit;
+    }
+
+    private final class Progress implements TransactionRecords.Events {
+
+        @Override
+        public void committed(int xid, Instant at, Lsn begin) {
+            laterCommitSeen |= time.isPresent() && at.isAfter(time.get());
+            if (!laterCommitSeen && (latestCommit.isEmpty() || at.isAfter(latestCommit.get()))) {
+                latestCommit = Optional.of(at);
+            }
+        }
+
+        @Override
+        public void passed(Lsn begin, Lsn end) {
+            if (!laterCommitSeen) {
+                lastRecord = begin;
+                cut = end;
+            }
+        }
+    }
+}

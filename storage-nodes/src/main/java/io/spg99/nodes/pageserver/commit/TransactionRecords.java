@@ -1,0 +1,209 @@
+package io.spg99.nodes.pageserver.commit;
+
+import io.spg99.nodes.safekeeper.log.WalRecordWalker;
+import io.spg99.storage.wal.Lsn;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+
+/**
+ * Decodes the records that end transactions, and the logical messages of {@code spg99_notable}. It keeps only the first
+ * and the last bytes of a record, because a commit record can have any length. A record that it cannot decode counts as
+ * one of another kind.
+ *
+ * <p>Layout in PostgreSQL 17 (xlogrecord.h, xact.h, message.h; little endian):
+ *
+ * <pre>
+ * data     [253, origin u16] [252, top-level xid u32] (255, length u8 | 254, length u32), main data
+ * commit,  time i64 (microseconds since 2000) [xinfo u32, if info has 0x80] lists of any length
+ * abort    [xid of the prepared transaction u32] [its name, with wal_level = logical] [origin, 16 bytes]
+ * message  database u32, transactional u8, pad 3, prefix size u64, message size u64, prefix with NUL, message
+ * </pre>
+ */
+final class TransactionRecords implements WalRecordWalker.Listener {
+
+    /** What the records say, in their order. */
+    interface Events {
+
+        /** @param xid {@link #NO_XID} if the record does not tell which transaction it commits */
+        void committed(int xid, Instant time, Lsn begin);
+
+        default void aborted(int xid) {}
+
+        default void prepared(int xid) {}
+
+        /** A transaction has written a {@link NotableMessage}, or something with its prefix. */
+        default void noted(int xid, String message) {}
+
+        /** The server has stopped or recovered, which ends every transaction that is not prepared. */
+        default void restarted() {}
+
+        /** Follows each record of any kind. */
+        default void passed(Lsn begin, Lsn end) {}
+    }
+
+    static final int NO_XID = 0;
+
+    private static final int RECORD_HEADER = 24;
+
+    private static final int RM_XLOG = 0;
+    private static final int XLOG_CHECKPOINT_SHUTDOWN = 0x00;
+    private static final int XLOG_END_OF_RECOVERY = 0x90;
+
+    private static final int RM_XACT = 1;
+    private static final int XACT_OPERATION = 0x70;
+    private static final int XACT_COMMIT = 0x00;
+    private static final int XACT_PREPARE = 0x10;
+    private static final int XACT_ABORT = 0x20;
+    private static final int XACT_COMMIT_PREPARED = 0x30;
+    private static final int XACT_ABORT_PREPARED = 0x40;
+    private static final int XACT_HAS_INFO = 0x80;
+    private static final int XINFO_HAS_TWOPHASE = 1 << 4;
+    private static final int XINFO_HAS_ORIGIN = 1 << 5;
+    private static final int XINFO_HAS_GID = 1 << 7;
+    private static final int ORIGIN_BYTES = 16;
+
+    private static final int RM_LOGICAL_MESSAGE = 21;
+
+    private static final int ID_DATA_SHORT = 255;
+    private static final int ID_DATA_LONG = 254;
+    private static final int ID_ORIGIN = 253;
+    private static final int ID_TOP_LEVEL_XID = 252;
+
+    /** More than everything that precedes a commit's lists, or a message's text. */
+    private static final int FIXED_BYTES = 64;
+
+    private static final Instant POSTGRES_EPOCH = Instant.parse("2000-01-01T00:00:00Z");
+
+    private static final ByteBuffer PREFIX = ByteBuffer.wrap(
+                    (NotableMessage.PREFIX + '\0').getBytes(StandardCharsets.US_ASCII))
+            .asReadOnlyBuffer();
+
+    private final Events events;
+    private final byte[] head = new byte[FIXED_BYTES + NotableMessage.MOST_BYTES];
+    private final byte[] tail = new byte[Integer.BYTES + ORIGIN_BYTES];
+
+    TransactionRecords(Events events) {
+        this.events = events;
+    }
+
+    @Override
+    public void data(ByteBuffer header, int offset, ByteBuffer part) {
+        int manager = manager(header);
+        if (manager == RM_XACT || manager == RM_LOGICAL_MESSAGE) {
+            copy(part, offset, head, 0);
+            copy(part, offset, tail, dataLength(header) - tail.length);
+        }
+    }
+
+    /** Copies what the part and the window have in common. Both offsets count from the start of the record's data. */
+    private static void copy(ByteBuffer part, int partOffset, byte[] window, int windowOffset) {
+        int from = Math.max(partOffset, windowOffset);
+        int to = Math.min(partOffset + part.remaining(), windowOffset + window.length);
+        if (from < to) {
+            part.get(part.position() + from - partOffset, window, from - windowOffset, to - from);
+        }
+    }
+
+    @Override
+    public void complete(ByteBuffer header, Lsn begin, Lsn end) {
+        int info = header.get(16) & 0xF0;
+        try {
+            switch (manager(header)) {
+                case RM_XLOG -> {
+                    if (info == XLOG_CHECKPOINT_SHUTDOWN || info == XLOG_END_OF_RECOVERY) {
+                        events.restarted();
+                    }
+                }
+                case RM_XACT -> transaction(header, info, begin);
+                case RM_LOGICAL_MESSAGE -> message(header);
+                default -> {}
+            }
+        } catch (BufferUnderflowException expected) {
+            // The record is not what its header says. Redo decides whether it is valid, and snapshots must go on.
+        }
+        events.passed(begin, end);
+    }
+
+    private void transaction(ByteBuffer header, int info, Lsn begin) {
+        switch (info & XACT_OPERATION) {
+            case XACT_COMMIT -> events.committed(xid(header), time(mainData(header)), begin);
+            case XACT_COMMIT_PREPARED -> events.committed(preparedXid(header, info), time(mainData(header)), begin);
+            case XACT_ABORT -> events.aborted(xid(header));
+            case XACT_ABORT_PREPARED -> events.aborted(preparedXid(header, info));
+            case XACT_PREPARE -> events.prepared(xid(header));
+            default -> {}
+        }
+    }
+
+    private static Instant time(ByteBuffer data) {
+        return POSTGRES_EPOCH.plus(data.getLong(), ChronoUnit.MICROS);
+    }
+
+    /** The header has the xid of the session that ends the prepared transaction, which normally has none. */
+    private int preparedXid(ByteBuffer header, int info) {
+        ByteBuffer data = mainData(header);
+        data.getLong();
+        int xinfo = (info & XACT_HAS_INFO) == 0 ? 0 : data.getInt();
+        int fromEnd = Integer.BYTES + ((xinfo & XINFO_HAS_ORIGIN) == 0 ? 0 : ORIGIN_BYTES);
+        // Writers have wal_level = replica, so no name follows the xid.
+        if ((xinfo & (XINFO_HAS_TWOPHASE | XINFO_HAS_GID)) != XINFO_HAS_TWOPHASE || data.remaining() < fromEnd) {
+            return NO_XID;
+        }
+        return ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN).getInt(tail.length - fromEnd);
+    }
+
+    private void message(ByteBuffer header) {
+        ByteBuffer data = mainData(header);
+        data.getInt();
+        boolean transactional = (data.getInt() & 0xFF) != 0;
+        long prefixSize = data.getLong();
+        long size = data.getLong();
+        if (transactional
+                && xid(header) != NO_XID
+                && prefixSize == PREFIX.remaining()
+                && size >= 0
+                && size <= NotableMessage.MOST_BYTES
+                && prefixSize + size == data.remaining()
+                && data.slice(data.position(), PREFIX.remaining()).equals(PREFIX)) {
+            int text = data.position() + PREFIX.remaining();
+            events.noted(xid(header), new String(head, text, (int) size, StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Returns as much of the main data as {@link #head} has, or an empty buffer if the record refers to blocks. */
+    private ByteBuffer mainData(ByteBuffer header) {
+        ByteBuffer data = ByteBuffer.wrap(head, 0, Math.min(head.length, dataLength(header)))
+                .order(ByteOrder.LITTLE_ENDIAN);
+        int id = Byte.toUnsignedInt(data.get());
+        if (id == ID_ORIGIN) {
+            data.getShort();
+            id = Byte.toUnsignedInt(data.get());
+        }
+        if (id == ID_TOP_LEVEL_XID) {
+            data.getInt();
+            id = Byte.toUnsignedInt(data.get());
+        }
+        switch (id) {
+            case ID_DATA_SHORT -> data.get();
+            case ID_DATA_LONG -> data.getInt();
+            default -> data.limit(data.position());
+        }
+        return data;
+    }
+
+    private static int dataLength(ByteBuffer header) {
+        return header.getInt(0) - RECORD_HEADER;
+    }
+
+    private static int xid(ByteBuffer header) {
+        return header.getInt(4);
+    }
+
+    private static int manager(ByteBuffer header) {
+        return Byte.toUnsignedInt(header.get(17));
+    }
+}

@@ -13,6 +13,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.thread.Lull;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -181,6 +182,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
             @Override
             public void begin(Path pgdata) throws IOException {
+                DataDirectory.requireBeginningWith(files(image), base);
                 materialize(image, base, pgdata);
             }
 
@@ -194,10 +196,13 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return Optional.empty();
     }
 
-    /** Turns {@code pgdata}, a {@linkplain #layOut fresh copy} of the image, into the start of the timeline. Blocks. */
+    /**
+     * Gives {@code pgdata}, a {@linkplain #layOut fresh copy} of the image, the timeline's identity. That is the start
+     * of the timeline, unless a seal has made it: such a timeline needs a snapshot on top. Blocks.
+     */
     public void materialize(String image, TimelineBase base, Path pgdata) throws IOException {
         Cached cached = load(image);
-        if (!cached.info().start().equals(base.start()) || cached.info().segmentSize() != base.segmentSize()) {
+        if (base.start().isBefore(cached.info().start()) || cached.info().segmentSize() != base.segmentSize()) {
             throw new IOException("timeline does not begin with this image: timeline=" + base.timeline() + " image="
                     + image + " expected=" + cached.info().start() + " actual=" + base.start());
         }

@@ -78,6 +78,9 @@ public final class SnapshotFiles implements StartFiles {
                     + newest.get().end() + " image=" + newest.get().image());
         }
         Path files = images.files(image);
+        if (newest.isEmpty()) {
+            DataDirectory.requireBeginningWith(files, base);
+        }
         DataDirectory.Content content = content(image, files);
         // A timeline without one begins with its image, which is a snapshot that needs no layer.
         Manifest manifest = newest.orElseGet(() -> content.imageManifest(image, base));

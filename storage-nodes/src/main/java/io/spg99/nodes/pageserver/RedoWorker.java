@@ -6,13 +6,9 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
-import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
-import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
-import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -21,7 +17,6 @@ import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestFormat;
-import io.spg99.storage.snapshot.RecoveryReadAhead;
 import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotRetention;
@@ -32,26 +27,19 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,15 +56,10 @@ public final class RedoWorker implements SnapshotMaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedoWorker.class);
 
-    /** Recovery has two dozen requests in flight to a far source, and its own reads must not queue behind them. */
-    private static final int READERS = 64;
-
-    private final PostgresBinaries binaries;
-    private final OsUser user;
+    private final Replayer replayer;
     private final BaseFiles images;
     private final ObjectStore objects;
     private final TlsIdentity identity;
-    private final Optional<ReadThroughLibrary> library;
     private final RedoDirectories directories;
     private final PageserverSettings settings;
     private final Clock clock;
@@ -87,10 +70,6 @@ public final class RedoWorker implements SnapshotMaker {
 
     /** Of timelines whose last run did not end in time: for the next one. */
     private final Map<TimelineId, Duration> deadlines = new ConcurrentHashMap<>();
-
-    /** Reads of object storage at once, of all runs. */
-    private final ThreadPoolExecutor readers = new ThreadPoolExecutor(
-            READERS, READERS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Pageserver.background("redo-read"));
 
     /**
      * Makes the directory ready, in which redo workers run; nobody else may use it. Blocks.
@@ -113,8 +92,8 @@ public final class RedoWorker implements SnapshotMaker {
             Clock clock,
             Supplier<ManifestFormat> format)
             throws IOException {
-        RedoDirectories directories = RedoDirectories.open(directory, user);
-        return new RedoWorker(binaries, user, images, objects, identity, library, directories, settings, clock, format);
+        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
+        return new RedoWorker(replayer, objects, identity, clock, format);
     }
 
     /** A worker for a platform on which every program reads all manifest versions. */
@@ -143,27 +122,19 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     private RedoWorker(
-            PostgresBinaries binaries,
-            OsUser user,
-            BaseFiles images,
+            Replayer replayer,
             ObjectStore objects,
             TlsIdentity identity,
-            Optional<ReadThroughLibrary> library,
-            RedoDirectories directories,
-            PageserverSettings settings,
             Clock clock,
             Supplier<ManifestFormat> format) {
-        this.binaries = binaries;
-        this.user = user;
-        this.images = images;
+        this.replayer = replayer;
+        this.images = replayer.images();
         this.objects = objects;
         this.identity = identity;
-        this.library = library;
-        this.directories = directories;
-        this.settings = settings;
+        this.directories = replayer.directories();
+        this.settings = replayer.settings();
         this.clock = clock;
         this.format = format;
-        readers.allowCoreThreadTimeOut(true);
     }
 
     @Override
@@ -193,6 +164,9 @@ public final class RedoWorker implements SnapshotMaker {
     /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint. */
     private Advanced advance(RedoJob job, SnapshotStore store, Optional<Manifest> newest) throws IOException {
         Path image = images.files(job.image());
+        if (newest.isEmpty()) {
+            DataDirectory.requireBeginningWith(image, job.base());
+        }
         Manifest before =
                 newest.isPresent() ? newest.get() : DataDirectory.imageManifest(image, job.image(), job.base());
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
@@ -213,16 +187,9 @@ public final class RedoWorker implements SnapshotMaker {
     private Manifest redo(
             RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, WalRecordWalker records, Path fetched)
             throws IOException {
-        Path pgdata = directories.pgdata(job.base().timeline());
-        try {
-            images.materialize(job.image(), job.base(), pgdata);
-            ReadThroughSettings limited = ReadThroughSettings.DEFAULT.withCacheLimit(settings.cacheLimit());
-            try (RedoFiles files = RedoFiles.lay(reader, pgdata, image, user, library, directories, limited, readers)) {
-                return redo(job, store, reader, files, records, fetched);
-            }
-        } finally {
-            PostgresProcess.removeRemains(pgdata);
-            images.discard(job.image(), pgdata);
+        try (Replay replay = new Replay(replayer, reader, image)) {
+            replay.layFiles(job.base());
+            return redo(job, store, reader, replay, records, fetched);
         }
     }
 
@@ -230,55 +197,24 @@ public final class RedoWorker implements SnapshotMaker {
             RedoJob job,
             SnapshotStore store,
             SnapshotReader reader,
-            RedoFiles files,
+            Replay replay,
             WalRecordWalker records,
             Path fetched)
             throws IOException {
         Manifest before = reader.manifest();
-        Path pgdata = files.pgdata();
-        Path pgWal = pgdata.resolve("pg_wal");
-        clear(pgWal);
-        move(fetched, pgWal);
         Lsn end = records.checkpointEnd();
-        WalHistory history = job.history().upTo(end);
-        renameLast(pgWal, job.history(), history, before.segmentSize(), end);
-        PgWalDirectory wal = new PgWalDirectory(
-                pgWal, before.systemIdentifier(), before.segmentSize(), history, before.walStart(), end);
-        wal.prepare();
-        wal.writeHistory();
-        user.ownTree(pgWal);
-        files.through()
-                .ifPresent(agent ->
-                        RecoveryReadAhead.start(reader, agent, wal, before.redo(), settings.cacheLimit() / 2, readers));
-        configure(pgdata, records.checkpoint(), history.last().generation());
-        run(job.base(), files);
-        PgControl control = PgControl.read(pgdata);
+        WalHistory history = replay.takeWal(fetched, job.history(), end).history();
+        run(job.base(), replay, records.checkpoint());
+        PgControl control = PgControl.read(replay.pgdata());
         if (!control.isShutDownInRecovery()
                 || !control.checkpoint().equals(records.checkpoint())
                 || control.systemIdentifier() != before.systemIdentifier()) {
             throw new IOException("redo did not end at its target: timeline="
                     + job.base().timeline() + " target=" + records.checkpoint() + " actual=" + control.checkpoint());
         }
-        clear(pgWal);
-        Files.deleteIfExists(pgdata.resolve("standby.signal"));
         SnapshotBuilder.Target target = new SnapshotBuilder.Target(
                 history.last().generation(), control.redo(), end, clock, random.nextLong(), format.get());
-        DataDirectory directory = new DataDirectory(pgdata);
-        Set<String> names = directory.content().files().keySet();
-        Manifest manifest = SnapshotBuilder.build(
-                store,
-                reader,
-                directory,
-                files.untouched(),
-                files.through(),
-                target,
-                directories.scratch(job.base().timeline()));
-        // A directory that somebody deletes meanwhile looks like a database without some of its relations.
-        if (!names.contains("global/pg_control")
-                || !directory.content().files().keySet().equals(names)) {
-            throw new IOException("files are gone while they are read, nothing is published: timeline="
-                    + job.base().timeline() + " directory=" + pgdata);
-        }
+        Manifest manifest = replay.storeChanges(store, target);
         if (!store.publish(manifest, before)) {
             LOG.info("timeline={} snapshot={} exists already", job.base().timeline(), end);
         }
@@ -334,20 +270,6 @@ public final class RedoWorker implements SnapshotMaker {
         return records;
     }
 
-    /**
-     * If a later generation begins in the target's segment, that has the later one's name. PostgreSQL looks for it under the name
-     * that it has in the target's lineage, where it reads prepared transactions.
-     */
-    private static void renameLast(Path pgWal, WalHistory whole, WalHistory lineage, int segmentSize, Lsn end)
-            throws IOException {
-        if (end.offset(segmentSize) > 0) {
-            long last = end.segment(segmentSize);
-            String name = WalFiles.segmentName(lineage.generationOfSegment(last, segmentSize), last, segmentSize);
-            String there = WalFiles.segmentName(whole.generationOfSegment(last, segmentSize), last, segmentSize);
-            Files.move(pgWal.resolve(there), pgWal.resolve(name), StandardCopyOption.REPLACE_EXISTING);
-        }
-    }
-
     private static void walk(WalRecordWalker records, Lsn at, ByteBuffer bytes) throws MalformedWalException {
         long known = records.position().minus(at);
         if (known < bytes.remaining()) {
@@ -356,79 +278,17 @@ public final class RedoWorker implements SnapshotMaker {
         }
     }
 
-    private static void move(Path from, Path pgWal) throws IOException {
-        try (Stream<Path> files = Files.list(from)) {
-            for (Path file : files.toList()) {
-                Files.move(file, pgWal.resolve(file.getFileName()));
-            }
-        }
-    }
-
-    private static void clear(Path pgWal) throws IOException {
-        try (Stream<Path> files = Files.list(pgWal)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
-
-    private void configure(Path pgdata, Lsn target, int generation) throws IOException {
-        put(pgdata, "postgresql.conf", """
-                # Written for one run of redo: no connections, no writes but those of recovery.
-                listen_addresses = ''
+    private void run(TimelineBase base, Replay replay, Lsn target) throws IOException {
+        Duration deadline = deadlines.getOrDefault(base.timeline(), settings.redoDeadline());
+        String ownSettings = """
                 # PostgreSQL insists on one. It is in the data directory; who is not its user cannot get there.
                 unix_socket_directories = '.'
-                unix_socket_permissions = 0700
-                hot_standby = off
                 recovery_target_lsn = '%s'
                 recovery_target_inclusive = on
                 recovery_target_action = shutdown
-                recovery_target_timeline = '%d'
-                shared_buffers = %dMB
-                huge_pages = off
-                dynamic_shared_memory_type = mmap
-                max_connections = 10
-                # Transactions that were prepared and not ended take a place each.
-                max_prepared_transactions = 1000
-                max_wal_senders = 0
-                max_logical_replication_workers = 0
-                restart_after_crash = off
-                # The directory is thrown away if the machine fails.
-                fsync = off
-                full_page_writes = off
-                wal_recycle = off
-                # Redo looks this many blocks, and this much WAL, ahead: what it changes comes from object storage.
-                maintenance_io_concurrency = 256
-                wal_decode_buffer_size = 2MB
-                # No restart point but the last one.
-                checkpoint_timeout = 1d
-                max_wal_size = 1TB
-                log_min_messages = warning
-                log_checkpoints = off
-                log_line_prefix = '[%%p] %%b '
-                log_timezone = 'UTC'
-                lc_messages = 'C'
-                """.formatted(target, generation, settings.sharedBuffersMb()));
-        put(pgdata, "postgresql.auto.conf", "");
-        put(pgdata, "pg_hba.conf", "local all all reject\n");
-        put(pgdata, "pg_ident.conf", "");
-        put(pgdata, "standby.signal", "");
-    }
-
-    private void put(Path pgdata, String name, String content) throws IOException {
-        user.writePrivate(pgdata.resolve(name), content.getBytes(StandardCharsets.UTF_8));
-    }
-
-    private void run(TimelineBase base, RedoFiles files) throws IOException {
-        Duration deadline = deadlines.getOrDefault(base.timeline(), settings.redoDeadline());
-        PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                binaries,
-                user,
-                files.pgdata(),
-                files.environment(),
-                Map.of(),
-                false,
-                PostgresLog.sink(Map.of("timeline", base.timeline().value()))));
+                """.formatted(target);
+        replay.configure(ownSettings, "local all all reject\n", "");
+        PostgresProcess server = replay.start(line -> {});
         try {
             server.exit().toCompletableFuture().get(deadline.toMillis(), TimeUnit.MILLISECONDS);
             deadlines.remove(base.timeline());

@@ -2,6 +2,7 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -118,6 +119,19 @@ public final class DataDirectory {
 
     private String relative(Path path) {
         return root.relativize(path).toString();
+    }
+
+    /** Whether the timeline's first state is this base image. A sealed timeline begins later in the WAL. */
+    public static boolean beginsWith(Path image, TimelineBase base) throws IOException {
+        return PgControl.read(image).shutdownEnd().equals(base.end());
+    }
+
+    /** For a timeline without a readable snapshot: the image and a sealed timeline's WAL would make a wrong database. */
+    public static void requireBeginningWith(Path image, TimelineBase base) throws IOException {
+        if (!beginsWith(image, base)) {
+            throw new IOException("object storage has no readable snapshot of a timeline that a branch, a restore or a"
+                    + " recovery has made, and the base image cannot replace one: timeline=" + base.timeline());
+        }
     }
 
     /** See {@link Content#imageManifest}. */

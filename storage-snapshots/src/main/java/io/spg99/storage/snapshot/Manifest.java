@@ -97,6 +97,56 @@ public record Manifest(
         return Optional.empty();
     }
 
+    /** The same files as a snapshot of a new timeline, which refers to this one's objects under their owners. */
+    public Manifest sharedWith(TimelineId child) {
+        List<Layer> shared = layers.stream()
+                .map(layer -> new Layer(
+                        layer.name(), layer.blocks(), layer.bytes(), orOwn(layer.owner()), layer.blocksInTables()))
+                .toList();
+        List<SnapshotFile> sharing = files.stream().map(this::shared).toList();
+        return new Manifest(
+                child,
+                systemIdentifier,
+                segmentSize,
+                image,
+                generation,
+                redo,
+                end,
+                madeAtMillis,
+                shared,
+                directories,
+                sharing);
+    }
+
+    private SnapshotFile shared(SnapshotFile file) {
+        if (file.table().isEmpty()) {
+            return file;
+        }
+        StoredTable table = file.table().get();
+        TableObject object = table.object();
+        TableObject owned = new TableObject(object.name(), object.bytes(), orOwn(object.owner()));
+        return new SnapshotFile(file.path(), file.size(), table.with(owned, table.layers()));
+    }
+
+    private Optional<TimelineId> orOwn(Optional<TimelineId> owner) {
+        return Optional.of(owner.orElse(timeline));
+    }
+
+    public Manifest withSystemIdentifier(long identifier) {
+        return new Manifest(
+                timeline,
+                identifier,
+                segmentSize,
+                image,
+                generation,
+                redo,
+                end,
+                madeAtMillis,
+                layers,
+                directories,
+                files);
+    }
+
     /** The oldest version of the stored format that can express this manifest. */
     public int version() {
         return hasTables() || layers.stream().anyMatch(layer -> layer.owner().isPresent()) ? 2 : 1;

@@ -44,8 +44,14 @@ public final class SnapshotBuilder {
      * @param redo   as in its {@code pg_control}
      * @param clock  asked for each new object, so that nothing looks old while it is being made
      * @param random makes the names of the new objects unique
+     * @param compacts false to store only what has changed
      */
-    public record Target(int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format) {
+    public record Target(
+            int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts) {
+
+        public Target(int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format) {
+            this(generation, redo, end, clock, random, format, true);
+        }
 
         /** A target that keeps the version of the previous manifest. */
         public Target(int generation, Lsn redo, Lsn end, Clock clock, long random) {
@@ -98,6 +104,9 @@ public final class SnapshotBuilder {
     }
 
     Manifest build() throws IOException {
+        if (!target.compacts()) {
+            return build(false);
+        }
         try {
             return build(true);
         } catch (CorruptSnapshotException e) {
@@ -115,6 +124,9 @@ public final class SnapshotBuilder {
         Compaction compaction = new Compaction(before.manifest().layers(), used, limits);
         if (compacts) {
             compaction.plan(changed);
+        }
+        if (compacts && target.format() == ManifestFormat.VERSION_1) {
+            compaction.copyForeignLayers();
         }
         Set<String> moved = compacts ? tablesToMove() : Set.of();
         List<FileChange> rewritten = new ArrayList<>();

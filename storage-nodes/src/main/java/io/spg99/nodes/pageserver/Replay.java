@@ -1,0 +1,240 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresLog;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.WalFiles;
+import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.RecoveryReadAhead;
+import io.spg99.storage.snapshot.SnapshotBuilder;
+import io.spg99.storage.snapshot.SnapshotReader;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of PostgreSQL as a standby over a snapshot, for redo or for a seal. Call the methods in the order in which
+ * they are declared. They block. Closing leaves no process and no file.
+ */
+final class Replay implements AutoCloseable {
+
+    private final Replayer shared;
+    private final SnapshotReader reader;
+    private final Manifest before;
+    private final Path image;
+    private final Path pgdata;
+    private final Path pgWal;
+
+    private @Nullable RedoFiles files;
+    private @Nullable PostgresProcess server;
+
+    /** The generation that wrote the last WAL to be replayed. */
+    private int generation;
+
+    /**
+     * @param reader its manifest's timeline names the directories, and gets the new layers
+     * @param image  the base image's files
+     */
+    Replay(Replayer shared, SnapshotReader reader, Path image) {
+        this.shared = shared;
+        this.reader = reader;
+        this.before = reader.manifest();
+        this.image = image;
+        this.pgdata = shared.directories().pgdata(before.timeline());
+        this.pgWal = pgdata.resolve("pg_wal");
+    }
+
+    Path pgdata() {
+        return pgdata;
+    }
+
+    /** @param base of the timeline whose WAL is replayed */
+    void layFiles(TimelineBase base) throws IOException {
+        shared.images().materialize(before.image(), base, pgdata);
+        files = RedoFiles.lay(
+                reader,
+                pgdata,
+                image,
+                shared.user(),
+                shared.library(),
+                shared.directories(),
+                ReadThroughSettings.DEFAULT.withCacheLimit(shared.settings().cacheLimit()),
+                shared.readers());
+    }
+
+    RedoFiles files() {
+        return Objects.requireNonNull(files);
+    }
+
+    /**
+     * Moves WAL into place, and starts to fetch the blocks that it changes. Recovery finds no record after {@code end}.
+     *
+     * @param fetched has the segments under their names in {@code whole}
+     */
+    PgWalDirectory takeWal(Path fetched, WalHistory whole, Lsn end) throws IOException {
+        int segmentSize = before.segmentSize();
+        clear(pgWal);
+        move(fetched, pgWal);
+        WalHistory history = whole.upTo(end);
+        generation = history.last().generation();
+        renameLast(pgWal, whole, history, segmentSize, end);
+        PgWalDirectory wal =
+                new PgWalDirectory(pgWal, before.systemIdentifier(), segmentSize, history, before.walStart(), end);
+        wal.prepare();
+        wal.writeHistory();
+        shared.user().ownTree(pgWal);
+        long most = shared.settings().cacheLimit() / 2;
+        files().through()
+                .ifPresent(agent -> RecoveryReadAhead.start(reader, agent, wal, before.redo(), most, shared.readers()));
+        return wal;
+    }
+
+    /** The arguments are more lines of postgresql.conf, and the contents of pg_hba.conf and pg_ident.conf. */
+    void configure(String ownSettings, String hba, String ident) throws IOException {
+        put("postgresql.conf", """
+                # Written for one replay.
+                listen_addresses = ''
+                unix_socket_permissions = 0700
+                hot_standby = off
+                recovery_target_timeline = '%d'
+                shared_buffers = %dMB
+                huge_pages = off
+                dynamic_shared_memory_type = mmap
+                max_connections = 10
+                # Transactions that were prepared and not ended take a place each.
+                max_prepared_transactions = 1000
+                max_wal_senders = 0
+                max_logical_replication_workers = 0
+                restart_after_crash = off
+                # The directory is thrown away if the machine fails.
+                fsync = off
+                full_page_writes = off
+                wal_recycle = off
+                # Redo looks this many blocks, and this much WAL, ahead: what it changes comes from object storage.
+                maintenance_io_concurrency = 256
+                wal_decode_buffer_size = 2MB
+                # No restart point but the last one.
+                checkpoint_timeout = 1d
+                max_wal_size = 1TB
+                log_min_messages = warning
+                log_checkpoints = off
+                log_line_prefix = '[%%p] %%b '
+                log_timezone = 'UTC'
+                lc_messages = 'C'
+                """.formatted(generation, shared.settings().sharedBuffersMb()) + ownSettings);
+        put("postgresql.auto.conf", "");
+        put("pg_hba.conf", hba);
+        put("pg_ident.conf", ident);
+        put("standby.signal", "");
+    }
+
+    /** @param observer also gets each line of the server's log */
+    PostgresProcess start(Consumer<String> observer) throws IOException {
+        Consumer<String> log =
+                PostgresLog.sink(Map.of("timeline", before.timeline().value()));
+        PostgresProcess started = PostgresProcess.start(new PostgresProcess.Launch(
+                shared.binaries(),
+                shared.user(),
+                pgdata,
+                files().environment(),
+                Map.of(),
+                false,
+                observer.andThen(log)));
+        server = started;
+        return started;
+    }
+
+    /** Stores what the server has changed, and returns the manifest, which is not published yet. */
+    Manifest storeChanges(SnapshotStore store, SnapshotBuilder.Target target) throws IOException {
+        clear(pgWal);
+        Files.deleteIfExists(pgdata.resolve("standby.signal"));
+        DataDirectory directory = new DataDirectory(pgdata);
+        Set<String> names = directory.content().files().keySet();
+        Manifest manifest = SnapshotBuilder.build(
+                store,
+                reader,
+                directory,
+                files().untouched(),
+                files().through(),
+                target,
+                shared.directories().scratch(before.timeline()));
+        // A directory that somebody deletes meanwhile looks like a database without some of its relations.
+        if (!names.contains("global/pg_control")
+                || !directory.content().files().keySet().equals(names)) {
+            throw new IOException("files are gone while they are read, nothing is published: timeline="
+                    + before.timeline() + " directory=" + pgdata);
+        }
+        return manifest;
+    }
+
+    @Override
+    public void close() throws IOException {
+        // Waiting for the killed processes must not end early because the replay was interrupted.
+        boolean interrupted = Thread.interrupted();
+        try {
+            if (server != null) {
+                server.kill();
+            }
+            if (files != null) {
+                files.close();
+            }
+        } finally {
+            try {
+                PostgresProcess.removeRemains(pgdata);
+                shared.images().discard(before.image(), pgdata);
+            } finally {
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        }
+    }
+
+    /**
+     * If a later generation begins in the target's segment, that has the later one's name. PostgreSQL looks for it under the name
+     * that it has in the target's lineage, where it reads prepared transactions.
+     */
+    private static void renameLast(Path pgWal, WalHistory whole, WalHistory lineage, int segmentSize, Lsn end)
+            throws IOException {
+        if (end.offset(segmentSize) > 0) {
+            long last = end.segment(segmentSize);
+            String name = WalFiles.segmentName(lineage.generationOfSegment(last, segmentSize), last, segmentSize);
+            String there = WalFiles.segmentName(whole.generationOfSegment(last, segmentSize), last, segmentSize);
+            Files.move(pgWal.resolve(there), pgWal.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    private static void move(Path from, Path pgWal) throws IOException {
+        try (Stream<Path> files = Files.list(from)) {
+            for (Path file : files.toList()) {
+                Files.move(file, pgWal.resolve(file.getFileName()));
+            }
+        }
+    }
+
+    private static void clear(Path pgWal) throws IOException {
+        try (Stream<Path> files = Files.list(pgWal)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    private void put(String name, String content) throws IOException {
+        shared.user().writePrivate(pgdata.resolve(name), content.getBytes(StandardCharsets.UTF_8));
+    }
+}

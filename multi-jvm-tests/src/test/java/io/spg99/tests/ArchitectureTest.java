@@ -58,7 +58,8 @@ class ArchitectureTest {
                     ""),
             new MavenModule(
                     "storage-clients",
-                    "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver storage.history",
+                    "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver"
+                            + " storage.history storage.agent",
                     "postgres-runtime"),
             new MavenModule(
                     "storage-snapshots",

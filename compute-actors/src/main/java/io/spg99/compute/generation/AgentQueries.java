@@ -4,6 +4,7 @@ import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;

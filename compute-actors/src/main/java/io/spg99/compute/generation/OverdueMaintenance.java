@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.ClassPathText;
 import java.io.IOException;
 import java.nio.file.Path;

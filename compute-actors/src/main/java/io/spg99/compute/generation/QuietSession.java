@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
+import io.spg99.storage.agent.AgentSession;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

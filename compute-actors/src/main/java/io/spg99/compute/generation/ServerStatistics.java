@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.wal.Lsn;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.agent.AgentSession;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;

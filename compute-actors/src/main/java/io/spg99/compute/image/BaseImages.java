@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.file.Prepared;
@@ -55,13 +56,13 @@ import org.slf4j.LoggerFactory;
 public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** PostgreSQL's superuser; local connections only. */
-    public static final String SUPERUSER = "spg99_agent";
+    public static final String SUPERUSER = AgentSession.SUPERUSER;
 
     /** The name of the user's database before its first start. */
     public static final String USER_DATABASE = "spg99_user";
 
     /** The superuser's own database. No user's database can have this name. */
-    public static final String AGENT_DATABASE = "spg99-agent";
+    public static final String AGENT_DATABASE = AgentSession.DATABASE;
 
     /**
      * The file in PGDATA through which the agent informs the extension spg99. An image has an empty one, so that no

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.testing.TestSafekeeper;
+import io.spg99.storage.agent.AgentSession;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

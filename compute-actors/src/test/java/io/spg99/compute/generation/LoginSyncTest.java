@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.generation.GenerationEvent.Logins;
+import io.spg99.storage.agent.AgentSession;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.Rounds;
 import java.io.IOException;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.testing.TestClients;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -5,6 +5,7 @@ import static io.spg99.compute.testing.TestClients.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.thread.Blocking;
 import java.nio.file.Path;

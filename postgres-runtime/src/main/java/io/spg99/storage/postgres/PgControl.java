@@ -32,6 +32,13 @@ public final class PgControl {
     private static final int CHECKPOINT = 32;
     private static final int REDO = 40;
     private static final int TIMELINE = 48;
+    private static final int PREVIOUS_TIMELINE = 52;
+    private static final int CHECKPOINT_LENGTH = 88;
+
+    /** From wal_level to track_commit_timestamp: the settings that a hot standby compares with its own. */
+    private static final int LIMITS = 172;
+
+    private static final int LIMITS_LENGTH = 32;
     private static final int BLOCK_SIZE = 216;
     private static final int BLOCKS_PER_FILE = 220;
     private static final int WAL_BLOCK_SIZE = 224;
@@ -40,6 +47,11 @@ public final class PgControl {
     private static final int CRC = NONCE + NONCE_LENGTH;
 
     private static final int CHECKPOINT_RECORD = 120;
+    private static final int RECORD_HEADER = 24;
+    private static final int RECORD_CRC = 20;
+
+    /** XLR_BLOCK_ID_DATA_SHORT. */
+    private static final byte SHORT_DATA = (byte) 255;
 
     /** DB_SHUTDOWNED. */
     private static final int SHUT_DOWN = 1;
@@ -130,6 +142,52 @@ public final class PgControl {
     }
 
     /**
+     * Returns the control file of the same cluster as if it were new: its shutdown checkpoint is the first record of
+     * the segment at {@code start}, on TLI 1. {@link #firstWal} makes that record.
+     *
+     * @param start  after every LSN in the cluster's pages
+     * @param limits gives the settings that a hot standby must at least have
+     */
+    public PgControl beginningAt(Lsn start, PgControl limits) {
+        if (!isShutDown() || start.offset(segmentSize()) != 0 || start.isBefore(shutdownEnd())) {
+            throw new IllegalArgumentException("new WAL begins at a segment after a clean shutdown: start=" + start
+                    + " shutdownEnd=" + shutdownEnd() + " shutDown=" + isShutDown());
+        }
+        long checkpoint = start.value() + WalFiles.LONG_HEADER;
+        return new PgControl(copy().putLong(CHECKPOINT, checkpoint)
+                .putLong(REDO, checkpoint)
+                .putInt(TIMELINE, 1)
+                .putInt(PREVIOUS_TIMELINE, 1)
+                .put(LIMITS, limits.bytes, LIMITS, LIMITS_LENGTH));
+    }
+
+    /** For a result of {@link #beginningAt}: the WAL from the segment's start to the end of the checkpoint record. */
+    public byte[] firstWal(long systemIdentifier) {
+        int length = RECORD_HEADER + 2 + CHECKPOINT_LENGTH;
+        // The transaction, the previous record, the resource manager and the kind of record are all 0.
+        ByteBuffer record = ByteBuffer.allocate(CHECKPOINT_RECORD)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(0, length)
+                .put(RECORD_HEADER, SHORT_DATA)
+                .put(RECORD_HEADER + 1, (byte) CHECKPOINT_LENGTH)
+                .put(RECORD_HEADER + 2, bytes, REDO, CHECKPOINT_LENGTH);
+        CRC32C crc = new CRC32C();
+        crc.update(record.slice(RECORD_HEADER, length - RECORD_HEADER));
+        crc.update(record.slice(0, RECORD_CRC));
+        record.putInt(RECORD_CRC, (int) crc.getValue());
+        Lsn start = checkpoint().segmentStart(segmentSize());
+        return ByteBuffer.allocate(WalFiles.LONG_HEADER + CHECKPOINT_RECORD)
+                .put(new WalFiles.SegmentHeader(WalFiles.PAGE_MAGIC, timeline(), start, systemIdentifier, segmentSize())
+                        .bytes())
+                .put(record)
+                .array();
+    }
+
+    private ByteBuffer copy() {
+        return ByteBuffer.allocate(FILE_SIZE).order(ByteOrder.LITTLE_ENDIAN).put(0, bytes, 0, FILE_SIZE);
+    }
+
+    /**
      * Writes this content to {@code pgdata} under another identity.
      *
      * @param nonce what the server derives SCRAM challenges for unknown users from; 32 random bytes, secret
@@ -139,8 +197,7 @@ public final class PgControl {
             throw new IllegalArgumentException(
                     "nonce of a wrong length: expected=" + NONCE_LENGTH + " actual=" + nonce.length);
         }
-        ByteBuffer changed = ByteBuffer.allocate(FILE_SIZE).order(ByteOrder.LITTLE_ENDIAN);
-        changed.put(0, bytes, 0, FILE_SIZE);
+        ByteBuffer changed = copy();
         changed.putLong(SYSTEM_IDENTIFIER, systemIdentifier);
         changed.put(NONCE, nonce);
         changed.putInt(CRC, crc(changed));

@@ -1,6 +1,5 @@
-package io.spg99.compute.generation;
+package io.spg99.storage.agent;
 
-import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.socket.UnixSocketFactory;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -15,9 +14,15 @@ import org.postgresql.Driver;
  * Sessions of the agent, over a server's Unix socket. Whatever an owner has set for a database or for everybody does not hold in
  * them: a setting of the startup packet comes before those.
  */
-final class AgentSession {
+public final class AgentSession {
 
-    static final String APPLICATION = "spg99-agent";
+    /** PostgreSQL's superuser; local connections only. */
+    public static final String SUPERUSER = "spg99_agent";
+
+    /** The superuser's own database. No user's database can have this name. */
+    public static final String DATABASE = "spg99-agent";
+
+    public static final String APPLICATION = "spg99-agent";
 
     /** Event triggers would run the owner's functions with a superuser's rights; libraries may be missing; the rest ends or hinders sessions. */
     private static final String OWN_SETTINGS = String.join(
@@ -48,28 +53,28 @@ final class AgentSession {
     private AgentSession() {}
 
     /** To a database of its own. */
-    static Connection open(Path socket) throws SQLException {
-        return open(socket, BaseImages.AGENT_DATABASE, "");
+    public static Connection open(Path socket) throws SQLException {
+        return open(socket, DATABASE, "");
     }
 
     /** The same, for somebody who does not wait longer than {@code limit} for any answer. */
-    static Connection open(Path socket, Duration limit) throws SQLException {
-        return open(socket, BaseImages.AGENT_DATABASE, "", limit);
+    public static Connection open(Path socket, Duration limit) throws SQLException {
+        return open(socket, DATABASE, "", limit);
     }
 
     /** @param options more settings, each with {@code -c} */
-    static Connection open(Path socket, String database, String options) throws SQLException {
+    public static Connection open(Path socket, String database, String options) throws SQLException {
         return open(socket, database, options, Duration.ZERO);
     }
 
     /** The value of the startup parameter {@code options}: the agent's own settings, and then {@code more}. */
-    static String settings(String more) {
+    public static String settings(String more) {
         return OWN_SETTINGS + " " + more;
     }
 
-    static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
+    public static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
         Properties properties = new Properties();
-        properties.setProperty("user", BaseImages.SUPERUSER);
+        properties.setProperty("user", SUPERUSER);
         properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
         properties.setProperty("socketFactoryArg", socket.toString());
         properties.setProperty("sslmode", "disable");

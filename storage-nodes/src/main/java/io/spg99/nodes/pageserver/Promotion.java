@@ -1,0 +1,107 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresProcess;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only the superuser can connect,
+ * from this program's system user, through a socket in a private directory. All methods block.
+ */
+final class Promotion {
+
+    /** PostgreSQL logs this after it has removed old requests for a promotion. */
+    private static final String STANDBY = "entering standby mode";
+
+    private static final String SETTINGS = """
+            unix_socket_directories = '"%s"'
+            port = 5432
+            # It would evaluate the tenant's index expressions, and change blocks that the new timeline can share.
+            autovacuum = off
+            max_worker_processes = 0
+            checkpoint_completion_target = 0
+            wal_init_zero = off
+            log_min_error_statement = panic
+            """;
+
+    private final Replay replay;
+    private final PostgresProcess server;
+    private final Path sockets;
+    private final Duration deadline;
+
+    private Promotion(Replay replay, PostgresProcess server, Path sockets, Duration deadline) {
+        this.replay = replay;
+        this.server = server;
+        this.sockets = sockets;
+        this.deadline = deadline;
+    }
+
+    /**
+     * Returns when the server has replayed exactly {@code wal} and accepts connections.
+     *
+     * @param deadline for the replay, and again for the shutdown
+     */
+    static Promotion start(Replay replay, PgWalDirectory wal, Path sockets, Duration deadline) throws IOException {
+        replay.configure(
+                SETTINGS.formatted(sockets.toString()
+                        .replace("\\", "\\\\")
+                        .replace("'", "''")
+                        .replace("\"", "\"\"")),
+                "local all " + AgentSession.SUPERUSER + " peer map=local\n",
+                "local \"" + OsUser.own() + "\" " + AgentSession.SUPERUSER + "\n");
+        CompletableFuture<Void> standby = new CompletableFuture<>();
+        PostgresProcess server = replay.start(line -> {
+            if (line.endsWith(STANDBY)) {
+                standby.complete(null);
+            }
+        });
+        Promotion promotion = new Promotion(replay, server, sockets, deadline);
+        promotion.await("start", standby.applyToEither(server.ready(), nothing -> nothing));
+        server.promote();
+        promotion.await("replay", server.ready());
+        // A standby takes a record that it cannot read for the end of the WAL.
+        wal.verifyHistory(wal.history().last().generation() + 1);
+        return promotion;
+    }
+
+    Path socket() {
+        return sockets.resolve(".s.PGSQL.5432");
+    }
+
+    /** Returns the control file with the shutdown checkpoint. */
+    PgControl shutDown() throws IOException {
+        await("shutdown", server.stop(PostgresProcess.Stop.FAST, deadline));
+        PgControl control = PgControl.read(replay.pgdata());
+        if (!control.isShutDown()) {
+            throw new IOException("the server of a seal did not shut down cleanly: log=" + server.lastError());
+        }
+        return control;
+    }
+
+    private void await(String step, CompletionStage<?> done) throws IOException {
+        try {
+            done.toCompletableFuture().get(deadline.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the seal was interrupted: step=" + step);
+        } catch (ExecutionException e) {
+            throw new IOException("the server of a seal failed: step=" + step + " log=" + server.lastError(), e);
+        } catch (TimeoutException e) {
+            throw new IOException(
+                    "the server of a seal took too long: step=" + step + " deadline=" + deadline + " log="
+                            + server.lastError(),
+                    e);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.history.SealRequest.Contents;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.postgresql.PGConnection;
+
+/** The SQL that a seal runs in its promoted server. It needs no connection to the tenant's database unless that has prepared transactions. */
+final class SealStatements {
+
+    private static final int MOST_LISTED = 100;
+
+    /** Only a prepared transaction can hold a lock in this server, and it never releases it. */
+    private static final String OPTIONS = "-c lock_timeout=1s";
+
+    private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared, gid";
+
+    /** Nobody may create a database, so the tenant's is the only one beside the agent's. */
+    private static final String DATABASE = "SELECT datname FROM pg_database WHERE datname <> current_database()";
+
+    private final Path socket;
+    private final Duration limit;
+
+    /** @param limit for each statement */
+    SealStatements(Path socket, Duration limit) {
+        this.socket = socket;
+        this.limit = limit;
+    }
+
+    /** Gives the tenant's database its name, and returns the prepared transactions that are kept. Blocks. */
+    List<String> run(String name, Contents contents) throws IOException {
+        try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
+            List<String> databases = column(agent, DATABASE);
+            if (databases.size() != 1) {
+                throw new IOException("a seal expects one database of the tenant: found=" + databases);
+            }
+            String database = databases.getFirst();
+            List<String> prepared = column(agent, PREPARED);
+            boolean keepsPrepared = contents == Contents.UNCHANGED;
+            // This comes first, because they may have locked the rows of the database and of roles.
+            if (!keepsPrepared && !prepared.isEmpty()) {
+                rollBack(database, prepared);
+            }
+            if (!database.equals(name)) {
+                PGConnection quoting = agent.unwrap(PGConnection.class);
+                execute(
+                        agent,
+                        "ALTER DATABASE " + quoting.escapeIdentifier(database) + " RENAME TO "
+                                + quoting.escapeIdentifier(name));
+            }
+            if (contents == Contents.BRANCH) {
+                execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
+            }
+            return keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of();
+        } catch (SQLException e) {
+            throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
+        }
+    }
+
+    /** PostgreSQL ends a prepared transaction only from its own database. */
+    private void rollBack(String database, List<String> prepared) throws SQLException {
+        try (Connection tenant = AgentSession.open(socket, database, OPTIONS, limit)) {
+            for (String name : prepared) {
+                execute(
+                        tenant,
+                        "ROLLBACK PREPARED '"
+                                + tenant.unwrap(PGConnection.class).escapeLiteral(name) + "'");
+            }
+        }
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.setEscapeProcessing(false);
+            statement.execute(sql);
+        }
+    }
+
+    private static List<String> column(Connection connection, String query) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(query)) {
+            while (rows.next()) {
+                values.add(rows.getString(1));
+            }
+        }
+        return values;
+    }
+}

@@ -4,6 +4,8 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Names and headers of the files in {@code pg_wal} (access/xlog_internal.h of PostgreSQL 17). */
 public final class WalFiles {
@@ -81,5 +83,30 @@ public final class WalFiles {
                     .append("\tnew generation\n");
         }
         return content.toString();
+    }
+
+    /**
+     * Reads what {@link #history} wrote.
+     *
+     * @param begin where the first generation begins, which the file does not say
+     * @param generation the last one, which only the file's name says
+     * @throws IllegalArgumentException if the text has another form
+     */
+    public static WalHistory parseHistory(String content, Lsn begin, int generation) {
+        if (!content.endsWith("\n")) {
+            throw new IllegalArgumentException("a history file ends with a complete line");
+        }
+        List<WalHistory.Term> terms = new ArrayList<>();
+        Lsn next = begin;
+        for (String line : content.lines().toList()) {
+            String[] fields = line.split("\t", -1);
+            if (fields.length != 3) {
+                throw new IllegalArgumentException("not a line of a history file: number=" + (terms.size() + 1));
+            }
+            terms.add(new WalHistory.Term(Integer.parseInt(fields[0]), next));
+            next = Lsn.parse(fields[1]);
+        }
+        terms.add(new WalHistory.Term(generation, next));
+        return new WalHistory(terms);
     }
 }

@@ -1,129 +1,187 @@
 package io.spg99.storage.safekeeper;
 
-import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
-import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
-import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A timeline's WAL in object storage, below {@code timelines/<id>/wal/} under PostgreSQL's own names: complete segments, and
- * history files, as {@code restore_command} asks for them. A segment in which a generation begins is there under the name of
- * the last one that begins in it, as its head is a copy. What Safekeepers have removed (W6) is read here.
+ * A timeline's WAL in object storage, below {@code timelines/<id>/}:
+ *
+ * <ul>
+ *   <li>{@code wal/} has complete segments, raw or compressed, and the newest history file, under PostgreSQL's names. A
+ *       segment in which generations begin has the name of the last of them.
+ *   <li>{@code tail/} has the WAL of the segment that is not complete yet.
+ *   <li>{@code wal-begin/} has an empty object whose name says up to where the WAL was deleted.
+ * </ul>
+ *
+ * <p>All methods block. Any number of readers, writers and collectors may work on one archive at once, and any of them
+ * may stop between two requests.
  */
 public final class WalArchive {
 
     private static final Logger LOG = LoggerFactory.getLogger(WalArchive.class);
 
-    /** A sink gets at most this many bytes at once. */
-    private static final int CHUNK = 1 << 20;
+    /** One connection to a bucket is slower than a busy database writes WAL. */
+    private static final int PARALLELISM = 8;
 
-    /** The archive is read in parts of this size, several at once: two segments of 16 MB in one round trip. */
-    private static final int PART = 4 << 20;
+    /**
+     * Where the unbroken archived WAL ends.
+     *
+     * @param history the lineage up to {@code end}
+     */
+    public record End(WalHistory history, Lsn end) {}
 
-    private static final int PARALLEL_PARTS = 8;
-
-    private final ObjectStore objects;
-    private final TimelineId timeline;
-    private final int segmentSize;
+    private final ArchiveLayout layout;
+    private final ArchiveObjects objects;
 
     public WalArchive(ObjectStore objects, TimelineId timeline, int segmentSize) {
-        this.objects = objects;
-        this.timeline = timeline;
-        this.segmentSize = segmentSize;
+        this(objects, timeline, segmentSize, PARALLELISM);
     }
 
-    /** What all names begin with. */
+    /** @param parallelism the most requests at once; with 1, the caller's thread makes all of them, in a fixed order */
+    public WalArchive(ObjectStore objects, TimelineId timeline, int segmentSize, int parallelism) {
+        this.layout = new ArchiveLayout(timeline, segmentSize);
+        this.objects = new ArchiveObjects(objects, layout, parallelism);
+    }
+
+    ArchiveObjects objects() {
+        return objects;
+    }
+
+    /** What the keys of segments and history files begin with. */
     public String prefix() {
-        return "timelines/" + timeline + "/wal/";
+        return layout.walPrefix();
     }
 
-    /** Name of an archived segment of {@code history}. */
+    /** The prefixes of all objects of the archive. */
+    public List<String> prefixes() {
+        return List.of(layout.tailPrefix(), layout.walPrefix(), layout.beginPrefix());
+    }
+
+    /** The key of a raw segment of {@code history}. That of a compressed one also has the suffix {@code .zst}. */
     public String key(WalHistory history, long segment) {
-        return prefix() + WalSegmentName.of(history.generationOfSegment(segment, segmentSize), segment, segmentSize);
+        return layout.rawKey(history, segment);
+    }
+
+    /** Returns where the stored WAL begins: at the start of a segment. */
+    public Lsn begin(TimelineBase base) throws IOException {
+        List<String> markers = objects.store().list(layout.beginPrefix());
+        return Lsn.max(base.start(), new ArchiveListing(layout, markers).deletedBefore());
+    }
+
+    /** Returns the end of the WAL that follows {@link #begin} without a gap. The base's first WAL counts as stored. */
+    public End end(TimelineBase base) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            ArchiveListing listing = objects.list();
+            try {
+                WalHistory history = objects.readHistory(base, listing.newestGeneration());
+                Lsn end = listing.endFrom(history, Lsn.max(base.end(), listing.deletedBefore()));
+                return new End(history.upTo(end), end);
+            } catch (FileNotFoundException e) {
+                // The history file of a newer generation has replaced it since the listing.
+                if (attempt == ArchiveReader.ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /**
-     * Reads {@code [from, to)} along {@code history} from Safekeepers, and from here what none of them has any more. Blocks.
+     * Reads {@code [from, to)} from object storage alone.
+     *
+     * @param history the lineage at least up to {@code to}
+     * @throws FileNotFoundException at a gap; the sink has got the WAL before it
+     */
+    public void read(TimelineBase base, WalHistory history, Lsn from, Lsn to, WalSink sink) throws IOException {
+        ArchiveReader reader = new ArchiveReader(objects, history, from, to, sink);
+        reader.readFirstWal(base);
+        reader.readArchived();
+        if (!reader.isDone()) {
+            throw new FileNotFoundException("the archive lacks WAL: timeline=" + layout.timeline() + " missing_from="
+                    + reader.next() + " wanted=" + from + ".." + to);
+        }
+    }
+
+    /**
+     * Reads {@code [from, to)} along {@code history} from Safekeepers, and from here what none of them serves.
      *
      * @throws ReplicationException if something is in neither
      */
     public void fetch(WalFetch fetch, List<WalSource> sources, WalHistory history, Lsn from, Lsn to, WalSink sink)
             throws IOException {
-        Position position = new Position(from, sink);
-        while (position.next.isBefore(to)) {
+        ArchiveReader reader = new ArchiveReader(objects, history, from, to, sink);
+        while (!reader.isDone()) {
             try {
-                fetch.fetch(sources, history, position.next, to, position);
+                fetch.fetch(sources, history, reader.next(), to, reader);
             } catch (ReplicationException e) {
-                Lsn missing = position.next;
-                while (position.next.isBefore(to) && read(history, to, position)) {
-                    // As long as there is more: Safekeepers have what comes after.
-                }
-                if (position.next.equals(missing)) {
+                Lsn missing = reader.next();
+                reader.readArchived();
+                if (reader.next().equals(missing)) {
                     throw e;
                 }
-                LOG.info("timeline={} WAL {}..{} comes from the archive", timeline, missing, position.next);
+                LOG.info("timeline={} WAL {}..{} comes from the archive", layout.timeline(), missing, reader.next());
             }
         }
     }
 
-    /** Reads the next parts. Returns false if the archive ends among them. */
-    private boolean read(WalHistory history, Lsn to, Position position) throws IOException {
-        List<ObjectRange> parts = new ArrayList<>();
-        Lsn at = position.next;
-        while (at.isBefore(to) && parts.size() < PARALLEL_PARTS) {
-            Lsn end = Lsn.min(to, at.segmentStart(segmentSize).plus(segmentSize));
-            int length = (int) Math.min(PART, end.minus(at));
-            parts.add(new ObjectRange(key(history, at.segment(segmentSize)), at.offset(segmentSize), length));
-            at = at.plus(length);
-        }
-        for (Optional<byte[]> part : Parallel.map(parts, PARALLEL_PARTS, this::readIfArchived)) {
-            if (part.isEmpty()) {
-                return false;
-            }
-            byte[] bytes = part.get();
-            for (int offset = 0; offset < bytes.length; offset += CHUNK) {
-                position.accept(
-                        position.next, ByteBuffer.wrap(bytes).slice(offset, Math.min(CHUNK, bytes.length - offset)));
-            }
-        }
-        return true;
+    /** Stores the WAL up to {@code end} as a new {@link ArchiveWriter} does, which lists the archive first. */
+    public void store(TimelineBase base, WalHistory history, Lsn end, boolean compress, WalSupplier wal)
+            throws IOException {
+        Semaphore uploads = new Semaphore(objects.parallelism());
+        new ArchiveWriter(this, base, () -> compress, uploads, ArchiveWriter.Listener.NONE)
+                .store(history, base.start(), end, wal);
     }
 
-    private Optional<byte[]> readIfArchived(ObjectRange part) throws IOException {
-        try {
-            return Optional.of(objects.read(part.key(), part.offset(), part.length()));
-        } catch (FileNotFoundException | EOFException e) {
-            LOG.debug("not in the archive: object={}", part.key(), e);
-            return Optional.empty();
+    /**
+     * Deletes the segments that end at or before {@code position}, and their tails, the oldest first. Also does what
+     * {@link #removeSuperseded} does.
+     *
+     * <p>It stores a begin marker first. Without one, a segment that a slow writer stores again would look like the
+     * beginning of an archive with a gap.
+     */
+    public void deleteBefore(Lsn position) throws IOException {
+        ArchiveListing listing = objects.list();
+        Lsn stored = listing.wal().map(ArchivedWal::to).reduce(Lsn.ZERO, Lsn::max);
+        Lsn begin = Lsn.min(position, stored).segmentStart(layout.segmentSize());
+        if (begin.isAfter(listing.deletedBefore())
+                && listing.wal().anyMatch(wal -> wal.from().isBefore(begin))) {
+            objects.store().putIfAbsent(layout.beginKey(begin), new byte[0]);
+            removeSuperseded(listing, begin);
+        } else {
+            removeSuperseded(listing, listing.deletedBefore());
         }
     }
 
-    private static final class Position implements WalSink {
-        private Lsn next;
-        private final WalSink sink;
+    /**
+     * Deletes what a crash or a slow writer left: tails that another object covers, older history files and begin
+     * markers, and WAL before {@link #begin}.
+     */
+    public void removeSuperseded() throws IOException {
+        deleteBefore(Lsn.ZERO);
+    }
 
-        Position(Lsn next, WalSink sink) {
-            this.next = next;
-            this.sink = sink;
-        }
-
-        @Override
-        public void accept(Lsn at, ByteBuffer bytes) throws IOException {
-            int length = bytes.remaining();
-            sink.accept(at, bytes);
-            next = at.plus(length);
-        }
+    private void removeSuperseded(ArchiveListing listing, Lsn begin) throws IOException {
+        List<String> keys = new ArrayList<>();
+        listing.wal().filter(wal -> wal.from().isBefore(begin)).forEach(wal -> keys.add(wal.key()));
+        listing.tails().stream()
+                .filter(tail -> !tail.from().isBefore(begin) && listing.isCovered(tail))
+                .forEach(tail -> keys.add(tail.key()));
+        List<Integer> histories = listing.histories();
+        histories.stream()
+                .filter(generation -> generation < histories.getLast())
+                .forEach(generation -> keys.add(layout.historyKey(generation)));
+        listing.begins().stream()
+                .filter(older -> older.isBefore(begin))
+                .forEach(older -> keys.add(layout.beginKey(older)));
+        objects.delete(keys);
     }
 }

@@ -131,7 +131,7 @@ final class StorageBench extends Benchmark {
         Path objects = dev.data().resolve("objects");
         ObjectStore held = new LocalObjectStore(objects);
         String prefix = "timelines/" + timeline + "/";
-        long wal = held.size(prefix + "wal/");
+        long wal = held.size(prefix + "wal/") + held.size(prefix + "tail/");
         long rest = held.size(prefix) - wal;
         SnapshotStore store = new SnapshotStore(held, timeline);
         Manifest newest = store.newest().orElseThrow();

@@ -73,6 +73,20 @@ final class ArchiveListing {
                 .reduce(TimelineBase.CREATION, Math::max);
     }
 
+    /**
+     * Returns {@code history} without the generations that are newer than all stored WAL. Earlier releases could store
+     * the history file of a generation that never wrote, and the one before it may have gone on beyond its beginning.
+     */
+    WalHistory withoutUnusedGenerations(WalHistory history) {
+        int newest = wal().filter(wal -> !wal.from().isBefore(deletedBefore()))
+                .mapToInt(ArchivedWal::generation)
+                .max()
+                .orElse(Integer.MAX_VALUE);
+        return new WalHistory(history.terms().stream()
+                .filter(term -> term.generation() <= newest)
+                .toList());
+    }
+
     /** Of the objects that have the byte at {@code position}, returns the one that reaches furthest. */
     Optional<ArchivedWal> at(WalHistory history, Lsn position) {
         return inSegmentOf(position).stream()

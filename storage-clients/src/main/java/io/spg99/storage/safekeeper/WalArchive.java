@@ -83,7 +83,8 @@ public final class WalArchive {
         for (int attempt = 1; ; attempt++) {
             ArchiveListing listing = objects.list();
             try {
-                WalHistory history = objects.readHistory(base, listing.newestGeneration());
+                WalHistory history =
+                        listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
                 Lsn end = listing.endFrom(history, Lsn.max(base.end(), listing.deletedBefore()));
                 return new End(history.upTo(end), end);
             } catch (FileNotFoundException e) {

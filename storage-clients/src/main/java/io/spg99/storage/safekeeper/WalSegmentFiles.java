@@ -3,6 +3,7 @@ package io.spg99.storage.safekeeper;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * full size (sparse) and are not synced: a compute's disk is a cache.
  */
 public final class WalSegmentFiles implements WalSink, Closeable {
+
+    private static final int READ_BUFFER = 128 << 10;
 
     private final Path directory;
     private final WalHistory history;
@@ -46,12 +49,34 @@ public final class WalSegmentFiles implements WalSink, Closeable {
         }
     }
 
+    /** Returns a supplier of the WAL that was written to these files. It works after {@link #close} too. */
+    public WalSupplier written() {
+        return (from, to, sink) -> {
+            try (FileChannel file = FileChannel.open(path(from.segment(segmentSize)))) {
+                ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(READ_BUFFER, to.minus(from)));
+                for (Lsn at = from; at.isBefore(to); ) {
+                    buffer.clear().limit((int) Math.min(buffer.capacity(), to.minus(at)));
+                    int length = file.read(buffer, at.offset(segmentSize));
+                    if (length < 0) {
+                        throw new EOFException("a WAL file is too short: directory=" + directory + " position=" + at);
+                    }
+                    sink.accept(at, buffer.flip());
+                    at = at.plus(length);
+                }
+            }
+        };
+    }
+
+    private Path path(long segment) {
+        return directory.resolve(
+                WalSegmentName.of(history.generationOfSegment(segment, segmentSize), segment, segmentSize));
+    }
+
     private FileChannel segment(long segment) throws IOException {
         FileChannel file = channel;
         if (file == null || open != segment) {
             close();
-            String name = WalSegmentName.of(history.generationOfSegment(segment, segmentSize), segment, segmentSize);
-            file = FileChannel.open(directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            file = FileChannel.open(path(segment), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             channel = file;
             open = segment;
             if (file.size() < segmentSize) {

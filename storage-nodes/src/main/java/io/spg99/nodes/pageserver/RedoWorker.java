@@ -13,6 +13,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
+import io.spg99.storage.safekeeper.WalSupplier;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
@@ -64,6 +65,7 @@ public final class RedoWorker implements SnapshotMaker {
     private final PageserverSettings settings;
     private final Clock clock;
     private final Supplier<ManifestFormat> format;
+    private final WalUploader uploader;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
     private final StoredBytes storedBytes = new StoredBytes();
@@ -79,7 +81,26 @@ public final class RedoWorker implements SnapshotMaker {
      * @param identity  for Safekeepers, which let it read what two of them have
      * @param library   empty where it was not built: each run brings all files of the snapshot before then
      * @param format    asked for each snapshot
+     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice
      */
+    public static RedoWorker open(
+            PostgresBinaries binaries,
+            OsUser user,
+            BaseFiles images,
+            ObjectStore objects,
+            TlsIdentity identity,
+            Optional<ReadThroughLibrary> library,
+            Path directory,
+            PageserverSettings settings,
+            Clock clock,
+            Supplier<ManifestFormat> format,
+            WalUploader uploader)
+            throws IOException {
+        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader);
+    }
+
+    /** A worker that archives raw segments, which every release reads. */
     public static RedoWorker open(
             PostgresBinaries binaries,
             OsUser user,
@@ -92,11 +113,11 @@ public final class RedoWorker implements SnapshotMaker {
             Clock clock,
             Supplier<ManifestFormat> format)
             throws IOException {
-        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format);
+        WalUploader uploader = new WalUploader(objects, identity, () -> false);
+        return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
     }
 
-    /** A worker for a platform on which every program reads all manifest versions. */
+    /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
     public static RedoWorker open(
             PostgresBinaries binaries,
             OsUser user,
@@ -118,7 +139,8 @@ public final class RedoWorker implements SnapshotMaker {
                 directory,
                 settings,
                 clock,
-                () -> ManifestFormat.VERSION_2_IF_LARGE);
+                () -> ManifestFormat.VERSION_2_IF_LARGE,
+                new WalUploader(objects, identity, () -> true));
     }
 
     private RedoWorker(
@@ -126,7 +148,8 @@ public final class RedoWorker implements SnapshotMaker {
             ObjectStore objects,
             TlsIdentity identity,
             Clock clock,
-            Supplier<ManifestFormat> format) {
+            Supplier<ManifestFormat> format,
+            WalUploader uploader) {
         this.replayer = replayer;
         this.images = replayer.images();
         this.objects = objects;
@@ -135,6 +158,7 @@ public final class RedoWorker implements SnapshotMaker {
         this.settings = replayer.settings();
         this.clock = clock;
         this.format = format;
+        this.uploader = uploader;
     }
 
     @Override
@@ -172,8 +196,10 @@ public final class RedoWorker implements SnapshotMaker {
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
         try {
             WalRecordWalker records = fetch(job, before, fetched);
-            long archived = WalArchiver.add(
-                    archive(job), objects, fetched, job.history(), before.segmentSize(), before.walStart(), job.end());
+            // Rule H1: the archive has the WAL up to a manifest's end before the manifest exists.
+            WalSupplier wal = new WalSegmentFiles(fetched, job.history(), before.segmentSize()).written();
+            uploader.archive(job.base(), job.history(), before.walStart(), job.end(), wal);
+            long archived = uploader.takeGrowth(job.base().timeline());
             if (!records.checkpointEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
             }
@@ -248,6 +274,7 @@ public final class RedoWorker implements SnapshotMaker {
 
     @Override
     public void forget(TimelineId timeline) {
+        uploader.forget(timeline);
         storedBytes.forget(timeline);
     }
 

@@ -1,19 +1,76 @@
 package io.spg99.nodes.pageserver;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.safekeeper.ArchiveWriter;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.safekeeper.WalSupplier;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
-/** Copies a timeline's WAL from the Safekeepers to object storage. Blocks. Thread-safe. */
+/**
+ * Copies a timeline's WAL from the Safekeepers to object storage. Blocks. Thread-safe: calls for one timeline run one
+ * after the other, so the second finds what the first has stored.
+ */
 public final class WalUploader {
 
+    /** Of all timelines together. It limits the memory and the CPU that a bulk load takes. Tails do not wait for it. */
+    private static final int SEGMENTS_AT_ONCE = 4;
+
+    /** A timeline that is dropped from memory costs a listing at its next call. */
+    private static final int MOST_TIMELINES = 10_000;
+
+    private final ObjectStore objects;
+    private final TlsIdentity identity;
+    private final BooleanSupplier allNodesReadIt;
+    private final Semaphore segmentUploads = new Semaphore(SEGMENTS_AT_ONCE, true);
+    private final Counter inputBytes;
+    private final Counter storedBytes;
+    private final Counter failures;
+    private final Timer calls;
+
+    /** The least recently used one first. Guarded by this. */
+    private final SequencedMap<TimelineId, Timeline> timelines = new LinkedHashMap<>(16, 0.75f, true);
+
     /** @param allNodesReadIt whether every member of the cluster reads compressed segments; asked for each upload */
-    public WalUploader(ObjectStore objects, TlsIdentity identity, java.util.function.BooleanSupplier allNodesReadIt) {}
+    public WalUploader(ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt) {
+        this(objects, identity, allNodesReadIt, new CompositeMeterRegistry());
+    }
+
+    /** An uploader that reports its metrics. */
+    public WalUploader(
+            ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt, MeterRegistry meters) {
+        this.objects = objects;
+        this.identity = identity;
+        this.allNodesReadIt = allNodesReadIt;
+        this.inputBytes = Counter.builder("spg99.wal.archive.input.bytes")
+                .description("WAL that this node has archived, before compression")
+                .register(meters);
+        this.storedBytes = Counter.builder("spg99.wal.archive.stored.bytes")
+                .description("Size of the objects that this node has added to WAL archives")
+                .register(meters);
+        this.failures = Counter.builder("spg99.wal.archive.failures")
+                .description("Attempts to archive WAL that failed")
+                .register(meters);
+        this.calls = Timer.builder("spg99.wal.archive")
+                .description("Time to bring the WAL archive of one database up to date")
+                .register(meters);
+    }
 
     /**
      * Returns when object storage has unbroken WAL up to {@code end}, and its lineage. Repeating it is harmless.
@@ -21,6 +78,67 @@ public final class WalUploader {
      * @param end two Safekeepers have the WAL up to here; it may be inside a record
      */
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
-        throw new UnsupportedOperationException();
+        WalArchive archive = archiveOf(base);
+        archive(base, history, base.start(), end, (from, to, sink) -> {
+            WalFetch fetch = new WalFetch(base.timeline(), identity, "archiver");
+            archive.fetch(fetch, sources, history, from, to, sink);
+        });
+    }
+
+    /** Archives WAL that the caller has, from the start of a segment on. */
+    void archive(TimelineBase base, WalHistory history, Lsn from, Lsn end, WalSupplier wal) throws IOException {
+        Timer.Sample sample = Timer.start();
+        try {
+            timeline(base).writer.store(history, from, end, wal);
+        } catch (IOException | RuntimeException e) {
+            failures.increment();
+            throw e;
+        }
+        sample.stop(calls);
+    }
+
+    /** Returns by how many bytes this uploader has made the timeline's archive grow since the last such call. */
+    synchronized long takeGrowth(TimelineId id) {
+        Timeline timeline = timelines.get(id);
+        return timeline == null ? 0 : timeline.growth.getAndSet(0);
+    }
+
+    /** Drops what is known of a timeline whose objects are deleted. */
+    public synchronized void forget(TimelineId id) {
+        timelines.remove(id);
+    }
+
+    private synchronized Timeline timeline(TimelineBase base) {
+        Timeline timeline = timelines.computeIfAbsent(base.timeline(), id -> new Timeline(base));
+        if (timelines.size() > MOST_TIMELINES) {
+            timelines.pollFirstEntry();
+        }
+        return timeline;
+    }
+
+    private WalArchive archiveOf(TimelineBase base) {
+        return new WalArchive(objects, base.timeline(), base.segmentSize());
+    }
+
+    private final class Timeline implements ArchiveWriter.Listener {
+
+        private final AtomicLong growth = new AtomicLong();
+        private final ArchiveWriter writer;
+
+        Timeline(TimelineBase base) {
+            writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this);
+        }
+
+        @Override
+        public void stored(long walBytes, long bytes) {
+            inputBytes.increment((double) walBytes);
+            storedBytes.increment((double) bytes);
+            growth.addAndGet(bytes);
+        }
+
+        @Override
+        public void deleted(long bytes) {
+            growth.addAndGet(-bytes);
+        }
     }
 }

@@ -76,13 +76,13 @@ class LargeDatabaseTest {
 
         @Override
         public boolean putIfAbsent(String key, Path content) throws IOException {
-            bytesWritten.addAndGet(key.contains("/wal/") ? 0 : Files.size(content));
+            bytesWritten.addAndGet(Files.size(content));
             return super.putIfAbsent(key, content);
         }
 
         @Override
         public boolean putIfAbsent(String key, byte[] content) throws IOException {
-            bytesWritten.addAndGet(content.length);
+            bytesWritten.addAndGet(key.contains("/wal/") || key.contains("/tail/") ? 0 : content.length);
             return super.putIfAbsent(key, content);
         }
 

@@ -25,6 +25,9 @@ import java.util.List;
 public record PgWalDirectory(
         Path directory, long systemIdentifier, int segmentSize, WalHistory history, Lsn start, Lsn end) {
 
+    /** Every file system allows this many names for one file. */
+    private static final int MOST_LINKS = 1000;
+
     private int parent() {
         return history.last().generation();
     }
@@ -135,8 +138,12 @@ public record PgWalDirectory(
      */
     public void writeHistories(int generation) throws IOException {
         writeHistory();
-        for (int skipped = parent() + 1; skipped < generation; skipped++) {
-            Files.createFile(directory.resolve(WalFiles.historyName(skipped)));
+        // The first writer after a restore may skip thousands of numbers, and a link is much cheaper than a file.
+        for (int first = parent() + 1; first < generation; first += MOST_LINKS) {
+            Path empty = Files.createFile(directory.resolve(WalFiles.historyName(first)));
+            for (int skipped = first + 1; skipped < Math.min(generation, first + MOST_LINKS); skipped++) {
+                Files.createLink(directory.resolve(WalFiles.historyName(skipped)), empty);
+            }
         }
     }
 

@@ -21,6 +21,8 @@ import java.util.concurrent.TimeoutException;
  */
 final class Promotion {
 
+    static final String SOCKET = ".s.PGSQL.5432";
+
     /** PostgreSQL logs this after it has removed old requests for a promotion. */
     private static final String STANDBY = "entering standby mode";
 
@@ -76,17 +78,14 @@ final class Promotion {
     }
 
     Path socket() {
-        return sockets.resolve(".s.PGSQL.5432");
+        return sockets.resolve(SOCKET);
     }
 
-    /** Returns the control file with the shutdown checkpoint. */
-    PgControl shutDown() throws IOException {
+    void shutDown() throws IOException {
         await("shutdown", server.stop(PostgresProcess.Stop.FAST, deadline));
-        PgControl control = PgControl.read(replay.pgdata());
-        if (!control.isShutDown()) {
+        if (!PgControl.read(replay.pgdata()).isShutDown()) {
             throw new IOException("the server of a seal did not shut down cleanly: log=" + server.lastError());
         }
-        return control;
     }
 
     private void await(String step, CompletionStage<?> done) throws IOException {

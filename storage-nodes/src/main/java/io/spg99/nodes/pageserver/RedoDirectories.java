@@ -49,9 +49,17 @@ record RedoDirectories(Path root) {
 
     /** Makes a directory for presence map and socket; in /tmp if the path is too long for a socket's name. */
     Path makeShared(TimelineId timeline, OsUser user) throws IOException {
-        Path shared = root.resolve(timeline.value() + ".through");
-        return UnixSocket.fits(shared.resolve("socket"))
-                ? user.createPrivateDirectory(shared)
+        return makeForSocket(root.resolve(timeline.value() + ".through"), "socket", user);
+    }
+
+    /** Like {@link #makeShared}, for the socket of a server that accepts connections. */
+    Path makeSockets(TimelineId timeline, String socket, OsUser user) throws IOException {
+        return makeForSocket(root.resolve(timeline.value() + ".socket"), socket, user);
+    }
+
+    private static Path makeForSocket(Path directory, String socket, OsUser user) throws IOException {
+        return UnixSocket.fits(directory.resolve(socket))
+                ? user.createPrivateDirectory(directory)
                 : user.createShortPrivateDirectory();
     }
 }

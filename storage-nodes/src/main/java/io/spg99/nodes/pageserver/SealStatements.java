@@ -23,8 +23,8 @@ final class SealStatements {
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared, gid";
 
-    /** Nobody may create a database, so the tenant's is the only one beside the agent's. */
-    private static final String DATABASE = "SELECT datname FROM pg_database WHERE datname <> current_database()";
+    /** The base image creates the tenant's database first. */
+    private static final String DATABASE = "SELECT datname FROM pg_database ORDER BY oid LIMIT 1";
 
     private final Path socket;
     private final Duration limit;
@@ -38,11 +38,7 @@ final class SealStatements {
     /** Gives the tenant's database its name, and returns the prepared transactions that are kept. Blocks. */
     List<String> run(String name, Contents contents) throws IOException {
         try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
-            List<String> databases = column(agent, DATABASE);
-            if (databases.size() != 1) {
-                throw new IOException("a seal expects one database of the tenant: found=" + databases);
-            }
-            String database = databases.getFirst();
+            String database = column(agent, DATABASE).getFirst();
             List<String> prepared = column(agent, PREPARED);
             boolean keepsPrepared = contents == Contents.UNCHANGED;
             // This comes first, because they may have locked the rows of the database and of roles.

@@ -6,13 +6,47 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.retention.SealProtocol;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.IndexCache;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Makes new timelines from the history of others. Blocks. Several seals may run at once, for different timelines. */
 public final class Sealer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Sealer.class);
+
+    private final Replayer replayer;
+    private final ObjectStore objects;
+    private final Collector collector;
+    private final Clock clock;
+    private final IndexCache indexes = new IndexCache();
+    private final SecureRandom random = new SecureRandom();
+
+    /** The timelines that are being made. Attempts for one timeline would share directories, so they take turns. */
+    private final Map<TimelineId, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
+
+    private Sealer(Replayer replayer, ObjectStore objects, Clock clock) {
+        this.replayer = replayer;
+        this.objects = objects;
+        // Nobody asks for a seal while a node that knows nothing of histories is in the cluster.
+        this.collector = new Collector(objects, replayer.settings().retention(), clock, () -> true);
+        this.clock = clock;
+    }
 
     /** @param directory as for {@link RedoWorker#open}, and not the same one */
     public static Sealer open(
@@ -25,11 +59,46 @@ public final class Sealer {
             PageserverSettings settings,
             Clock clock)
             throws IOException {
-        return new Sealer();
+        return new Sealer(Replayer.open(binaries, user, images, library, directory, settings), objects, clock);
     }
 
-    /** @throws SealRefusedException if no repetition can succeed */
+    /**
+     * An interrupt ends the seal, and leaves no process.
+     *
+     * @throws SealRefusedException if no repetition can succeed
+     */
     public Sealed seal(SealRequest request) throws IOException {
-        throw new UnsupportedOperationException();
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        CompletableFuture<Void> other;
+        while ((other = running.putIfAbsent(request.timeline(), turn)) != null) {
+            Blocking.await(other);
+        }
+        try {
+            return attempt(request);
+        } finally {
+            running.remove(request.timeline(), turn);
+            turn.complete(null);
+        }
+    }
+
+    private Sealed attempt(SealRequest request) throws IOException {
+        TimelineBase source = request.source();
+        WalArchive archive = new WalArchive(objects, source.timeline(), source.segmentSize());
+        SnapshotStore store = new SnapshotStore(objects, request.timeline(), indexes);
+        PhaseTimes times = new PhaseTimes();
+        try (SealThreads beside = new SealThreads()) {
+            Sealed sealed = new SealProtocol(objects, collector, archive, beside, random, request)
+                    .run(new SealReplay(replayer, objects, store, archive, clock, request, times));
+            times.ended("publish");
+            LOG.info(
+                    "timeline={} sealed in {}: source={} cut={} start={} storedBytes={}",
+                    request.timeline(),
+                    times,
+                    source.timeline(),
+                    sealed.cut(),
+                    sealed.base().start(),
+                    sealed.storedBytes());
+            return sealed;
+        }
     }
 }

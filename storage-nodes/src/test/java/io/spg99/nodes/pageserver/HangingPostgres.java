@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 
 /** A server that never gets to its work, so that a deadline passes on a machine of any speed; the real one once it is mended. */
 final class HangingPostgres {
@@ -17,7 +18,7 @@ final class HangingPostgres {
     HangingPostgres(PostgresBinaries real, Path directory) throws IOException {
         this.real = real;
         this.program = FileTree.makeOpen(directory).resolve("postgres");
-        write("exec sleep 60");
+        write("echo $$ > \"$2/postgres.started\"; exec sleep 60");
     }
 
     PostgresBinaries binaries() {
@@ -26,6 +27,13 @@ final class HangingPostgres {
                 real.layout().libraries(),
                 real.layout().shared());
         return new PostgresBinaries(real.home(), real.version(), layout);
+    }
+
+    /** The process that hangs in this data directory, once it has started. */
+    static Optional<ProcessHandle> runningIn(Path pgdata) throws IOException {
+        Path file = pgdata.resolve("postgres.started");
+        String pid = Files.exists(file) ? Files.readString(file) : "";
+        return pid.endsWith("\n") ? ProcessHandle.of(Long.parseLong(pid.strip())) : Optional.empty();
     }
 
     void mend() throws IOException {

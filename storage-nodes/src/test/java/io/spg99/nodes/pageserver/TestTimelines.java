@@ -39,6 +39,8 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
 import io.spg99.testing.TestServers;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -160,22 +162,54 @@ final class TestTimelines implements AutoCloseable {
                 postgres, user, baseFiles(), store, pageserver, library, directory, settings, Clock.systemUTC());
     }
 
+    Sealer sealer(PostgresBinaries postgres, ObjectStore store) throws IOException {
+        return Sealer.open(
+                postgres,
+                user,
+                baseFiles(),
+                store,
+                ReadThroughLibrary.install(root.resolve("native")),
+                root.resolve("seals"),
+                PageserverSettings.defaults(),
+                Clock.systemUTC());
+    }
+
     Timeline timeline() throws IOException {
         return timeline(objects, ReadThroughSettings.DEFAULT);
     }
 
     /** @param store as the computes see it */
     Timeline timeline(ObjectStore store, ReadThroughSettings settings) throws IOException {
+        return timeline(store, settings, newBase(), DATABASE);
+    }
+
+    /** A timeline that a seal has made. Its first writer has the number after {@code lastGeneration}. */
+    Timeline timeline(TimelineBase sealed, String database, int lastGeneration) throws IOException {
+        Timeline timeline = timeline(objects, ReadThroughSettings.DEFAULT, sealed, database);
+        timeline.generation = lastGeneration;
+        return timeline;
+    }
+
+    static TimelineId newId() {
+        return new TimelineId(UUID.randomUUID().toString().replace("-", ""));
+    }
+
+    private TimelineBase newBase() throws IOException {
+        return images.newBase(newId());
+    }
+
+    private Timeline timeline(ObjectStore store, ReadThroughSettings settings, TimelineBase base, String database)
+            throws IOException {
         MeterRegistry meters = new SimpleMeterRegistry();
         Optional<ReadThroughCaches> cache = ReadThroughCaches.open(
                 root.resolve("native"), root.resolve("run").resolve(".readthrough"), user, settings, meters);
         cache.ifPresent(caches::add);
-        return new Timeline(store, cache, meters);
+        return new Timeline(base, database, store, cache, meters);
     }
 
     /** As on a machine without the library. */
     Timeline timelineWithoutReadThrough() throws IOException {
-        return new Timeline(objects, Optional.empty(), new SimpleMeterRegistry());
+        return new Timeline(newBase(), DATABASE, objects, Optional.empty(), new SimpleMeterRegistry());
     }
 
     @Override
@@ -190,13 +224,13 @@ final class TestTimelines implements AutoCloseable {
 
     /** One timeline and its writers, one after the other. */
     final class Timeline {
-        final TimelineBase base =
-                images.newBase(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
+        final TimelineBase base;
+        final String database;
         final ComputeNode node;
         final MeterRegistry meters;
         private Profile profile = Profile.L1;
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
-        final ActorRef<QuorumCommand> quorum = safekeepers.quorum(base);
+        final ActorRef<QuorumCommand> quorum;
         private int generation = TimelineBase.CREATION;
         private int configured;
         private Optional<QuorumReply.Prepared> current = Optional.empty();
@@ -205,8 +239,16 @@ final class TestTimelines implements AutoCloseable {
         private TestProbe<GenerationEvent> owner = safekeepers.kit().createTestProbe(GenerationEvent.class);
         private WriterAddress writer = new WriterAddress("127.0.0.1", 1);
 
-        private Timeline(ObjectStore store, Optional<ReadThroughCaches> cache, MeterRegistry meters)
+        private Timeline(
+                TimelineBase base,
+                String database,
+                ObjectStore store,
+                Optional<ReadThroughCaches> cache,
+                MeterRegistry meters)
                 throws IOException {
+            this.base = base;
+            this.database = database;
+            this.quorum = safekeepers.quorum(base);
             this.meters = meters;
             node = new ComputeNode(
                     binaries,
@@ -332,7 +374,7 @@ final class TestTimelines implements AutoCloseable {
                     .spawn(ComputeGeneration.create(
                             new GenerationSpec(
                                     "db-" + base.timeline(),
-                                    DATABASE,
+                                    database,
                                     ROLE,
                                     images.key(),
                                     base,
@@ -376,7 +418,7 @@ final class TestTimelines implements AutoCloseable {
 
         /** As the superuser, over the Unix socket. */
         Connection connect() throws SQLException {
-            return connect(DATABASE);
+            return connect(database);
         }
 
         Connection connect(String database) throws SQLException {
@@ -391,7 +433,10 @@ final class TestTimelines implements AutoCloseable {
         properties.setProperty("sslmode", "disable");
         properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
         properties.setProperty("socketFactoryArg", socket.toString());
-        Connection connection = new Driver().connect("jdbc:postgresql://localhost/" + database, properties);
+        Connection connection = new Driver()
+                .connect(
+                        "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8),
+                        properties);
         if (connection == null) {
             throw new SQLException("not a URL of PgJDBC's");
         }

@@ -63,6 +63,11 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         return "timelines/" + timeline + "/origin";
     }
 
+    /** The bytes that a first manifest takes: in the origin, under its own name, and as the copy of that. */
+    public static long bytesOfCopies(Manifest first) {
+        return 3L * ManifestCodec.encode(first).length;
+    }
+
     /** Returns empty if no seal has made this timeline. Blocks. */
     public static Optional<Origin> read(ObjectStore objects, TimelineId timeline) throws IOException {
         String key = key(timeline);

@@ -191,6 +191,13 @@ public final class SnapshotStore {
         return publish(manifest, Optional.of(before));
     }
 
+    /** Publishes the manifest of an {@link Origin}. Its objects stay until a later manifest exists. */
+    public void publishFirst(Manifest first) throws IOException {
+        byte[] encoded = ManifestCodec.encode(first);
+        put(manifests() + name(first), encoded);
+        put(copies() + name(first), encoded);
+    }
+
     private boolean publish(Manifest manifest, Optional<Manifest> before) throws IOException {
         requireObjects(manifest, before);
         byte[] encoded = ManifestCodec.encode(manifest);

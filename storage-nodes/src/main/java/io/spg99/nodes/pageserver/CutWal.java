@@ -1,0 +1,79 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.nodes.pageserver.commit.CutFinder;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.WalFiles;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalSegmentFiles;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The archived WAL that a seal replays.
+ *
+ * @param cut          the end of its last record
+ * @param latestCommit the time of its latest commit after the snapshot
+ */
+record CutWal(Lsn cut, Optional<Instant> latestCommit) {
+
+    /** Ends the reading of the archive. */
+    private static final class CutFound extends IOException {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** Writes the segments from the snapshot's redo point to the cut into a directory, and finds the cut. Blocks. */
+    static CutWal fetch(WalArchive archive, SealRequest request, Manifest start, WalArchive.End wal, Path directory)
+            throws IOException {
+        TimelineBase source = request.source();
+        WalHistory history = wal.history();
+        int segmentSize = source.segmentSize();
+        CutFinder finder = new CutFinder(
+                source.systemIdentifier(),
+                segmentSize,
+                history,
+                start.end(),
+                wal.end(),
+                request.cut().time());
+        Lsn from = PgWalDirectory.needed(start.redo());
+        try (WalSegmentFiles files = new WalSegmentFiles(directory, history, segmentSize)) {
+            archive.read(source, history, from, wal.end(), (at, bytes) -> {
+                Lsn next = at.plus(bytes.remaining());
+                finder.accept(at, bytes);
+                files.accept(at, bytes);
+                if (finder.isFound() && !next.isBefore(start.end())) {
+                    throw new CutFound();
+                }
+            });
+        } catch (CutFound e) {
+            // The rest of the archive is after the cut.
+        }
+        Lsn cut = finder.cut();
+        if (cut.offset(segmentSize) == 0) {
+            // Recovery would continue with this segment. Within a segment it stops at the zeros after the cut.
+            long next = cut.segment(segmentSize);
+            int generation = history.generationOfSegment(next, segmentSize);
+            Files.deleteIfExists(directory.resolve(WalFiles.segmentName(generation, next, segmentSize)));
+        }
+        new PgWalDirectory(directory, source.systemIdentifier(), segmentSize, history, start.walStart(), cut)
+                .writeHead(from);
+        return new CutWal(cut, finder.latestCommit());
+    }
+
+    /** Returns the time of the latest commit before the cut, if it is known. */
+    Optional<Instant> lastCommitAt(CommitSummary ofSnapshot) {
+        Optional<Instant> seen = Stream.concat(ofSnapshot.latestSeen().stream(), latestCommit.stream())
+                .max(Comparator.naturalOrder());
+        return new CommitSummary(seen, ofSnapshot.unseenUpTo(), ofSnapshot.pending()).latestCommit();
+    }
+}

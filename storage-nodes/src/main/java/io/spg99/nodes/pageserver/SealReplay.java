@@ -1,0 +1,184 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.readthrough.BlockRange;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.retention.SealProtocol;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.ManifestFormat;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.SnapshotBuilder;
+import io.spg99.storage.snapshot.SnapshotReader;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replays the source to the cut, and turns the result into a timeline that looks newly created: it has a system
+ * identifier of its own, and its WAL begins on TLI 1 with one shutdown checkpoint. Blocks.
+ */
+final class SealReplay implements SealProtocol.Replay {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SealReplay.class);
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    /** Redo gets more time after each failure, but the next attempt of a seal would only start over. */
+    private static final int REDO_DEADLINES = 4;
+
+    /** The blocks of each shared catalog that are fetched ahead. */
+    private static final int CATALOG_BLOCKS = 16;
+
+    private final Replayer replayer;
+    private final ObjectStore objects;
+    private final SnapshotStore store;
+    private final WalArchive archive;
+    private final Clock clock;
+    private final SealRequest request;
+    private final PhaseTimes times;
+
+    /**
+     * @param store   the new timeline's
+     * @param archive the source's
+     */
+    SealReplay(
+            Replayer replayer,
+            ObjectStore objects,
+            SnapshotStore store,
+            WalArchive archive,
+            Clock clock,
+            SealRequest request,
+            PhaseTimes times) {
+        this.replayer = replayer;
+        this.objects = objects;
+        this.store = store;
+        this.archive = archive;
+        this.clock = clock;
+        this.request = request;
+        this.times = times;
+    }
+
+    @Override
+    public Origin run(Optional<Manifest> start, WalArchive.End wal) throws IOException {
+        times.ended("choose");
+        Path image = replayer.images().files(request.image());
+        Manifest before = start.isPresent() ? start.get() : imageManifest(image);
+        SnapshotReader reader = new SnapshotReader(store, before.sharedWith(request.timeline()), image);
+        Path fetched = FileTree.makeOpen(replayer.directories().wal(request.timeline()));
+        try (Replay replay = new Replay(replayer, reader, image);
+                SealThreads beside = new SealThreads()) {
+            Future<CutWal> fetching = Blocking.run(beside, () -> CutWal.fetch(archive, request, before, wal, fetched));
+            CommitSummaries summaries = new CommitSummaries(objects, before.timeline());
+            Future<CommitSummary> summary =
+                    Blocking.run(beside, () -> start.isPresent() ? summaries.of(before) : CommitSummary.NONE);
+            replay.layFiles(request.source());
+            fetchSharedCatalogs(replay, before);
+            times.ended("files");
+            CutWal found = Blocking.await(fetching);
+            List<String> prepared = promote(replay, replay.takeWal(fetched, wal.history(), found.cut()));
+            long storedBefore = store.addedBytes();
+            TimelineBase base = renew(replay.pgdata(), image);
+            Manifest first = storeChanges(replay, base);
+            times.ended("store");
+            Sealed sealed = new Sealed(
+                    request.image(),
+                    base,
+                    found.cut(),
+                    found.lastCommitAt(Blocking.await(summary)),
+                    prepared,
+                    store.addedBytes() - storedBefore + Origin.bytesOfCopies(first));
+            return new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
+        } finally {
+            FileTree.delete(fetched);
+            times.ended("clean");
+        }
+    }
+
+    private Manifest imageManifest(Path image) throws IOException {
+        DataDirectory.requireBeginningWith(image, request.source());
+        return DataDirectory.imageManifest(image, request.image(), request.source());
+    }
+
+    /** The first session would otherwise wait for each block of the roles and the databases in turn. */
+    private static void fetchSharedCatalogs(Replay replay, Manifest manifest) {
+        List<BlockRange> blocks = manifest.files().stream()
+                .filter(file -> file.path().startsWith("global/") && file.storedBlocks() > 0)
+                .flatMap(file -> RelationFile.parse(file.path()).stream())
+                .map(relation -> new BlockRange(relation, 0, CATALOG_BLOCKS))
+                .toList();
+        replay.files()
+                .through()
+                .ifPresent(agent -> agent.fetch(blocks).exceptionally(e -> {
+                    LOG.debug("shared catalogs could not be fetched ahead: timeline={}", manifest.timeline(), e);
+                    return null;
+                }));
+    }
+
+    /** Returns the prepared transactions that are kept. The server has shut down cleanly by then. */
+    private List<String> promote(Replay replay, PgWalDirectory wal) throws IOException {
+        times.ended("wal");
+        Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
+        Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
+        try {
+            Promotion server = Promotion.start(replay, wal, sockets, deadline);
+            times.ended("replay");
+            List<String> prepared = new SealStatements(server.socket(), deadline)
+                    .run(request.owner().name(), request.contents());
+            times.ended("sql");
+            server.shutDown();
+            times.ended("shutdown");
+            return prepared;
+        } finally {
+            FileTree.delete(sockets);
+        }
+    }
+
+    /** Writes the new timeline's control file. Its WAL begins after the private server's, whose LSNs are in pages. */
+    private TimelineBase renew(Path pgdata, Path image) throws IOException {
+        PgControl last = PgControl.read(pgdata);
+        int segmentSize = last.segmentSize();
+        Lsn start = Lsn.max(last.shutdownEnd(), request.notBefore())
+                .plus(segmentSize - 1L)
+                .segmentStart(segmentSize);
+        long systemIdentifier = RANDOM.nextLong(1, Long.MAX_VALUE);
+        byte[] nonce = new byte[PgControl.NONCE_LENGTH];
+        RANDOM.nextBytes(nonce);
+        PgControl control = last.beginningAt(start, PgControl.read(image));
+        control.writeAs(pgdata, systemIdentifier, nonce);
+        return new TimelineBase(
+                request.timeline(), systemIdentifier, segmentSize, start, control.firstWal(systemIdentifier));
+    }
+
+    /** It does not compact, because the first row waits for it, and a copy would store what the source has already. */
+    private Manifest storeChanges(Replay replay, TimelineBase base) throws IOException {
+        SnapshotBuilder.Target target = new SnapshotBuilder.Target(
+                TimelineBase.CREATION,
+                PgControl.read(replay.pgdata()).redo(),
+                base.end(),
+                clock,
+                RANDOM.nextLong(),
+                ManifestFormat.UNCHANGED,
+                false);
+        return replay.storeChanges(store, target).withSystemIdentifier(base.systemIdentifier());
+    }
+}

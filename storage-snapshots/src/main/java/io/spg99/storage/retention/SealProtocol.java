@@ -1,0 +1,297 @@
+package io.spg99.storage.retention;
+
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.CorruptSnapshotException;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt of a seal, as object storage sees it. It chooses a manifest of the source, pins it, has it replayed, puts
+ * the origin, publishes the first manifest of the origin that has won, and narrows the pin. Any number of attempts may
+ * run at once, and each may stop between two requests. For one call of {@link #run}, which blocks.
+ */
+public final class SealProtocol {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SealProtocol.class);
+
+    /** How often an attempt chooses again because the collector has just deleted its manifest. */
+    private static final int MOST_CHOICES = 10;
+
+    /** The part of a seal that needs PostgreSQL. */
+    @FunctionalInterface
+    public interface Replay {
+        /**
+         * Stores the new timeline's layers, and returns its origin without storing that. Each call chooses a new system
+         * identifier.
+         *
+         * @param start the source's manifest to replay over; empty for its base image
+         * @param wal   the source's WAL up to the latest position of the cut
+         */
+        Origin run(Optional<Manifest> start, WalArchive.End wal) throws IOException;
+    }
+
+    private final ObjectStore objects;
+    private final Collector collector;
+    private final Executor beside;
+    private final RandomGenerator random;
+    private final SealRequest request;
+    private final TimelineId child;
+    private final TimelineBase source;
+    private final SnapshotStore sourceSnapshots;
+    private final SnapshotStore snapshots;
+    private final Pins pins;
+    private final WalArchive archive;
+
+    /**
+     * @param collector removes what this attempt has stored if the new timeline was deleted meanwhile
+     * @param archive   the source's
+     * @param beside    runs requests in parallel with the caller's; a simulation runs them at once in the caller's thread
+     */
+    public SealProtocol(
+            ObjectStore objects,
+            Collector collector,
+            WalArchive archive,
+            Executor beside,
+            RandomGenerator random,
+            SealRequest request) {
+        this.objects = objects;
+        this.collector = collector;
+        this.archive = archive;
+        this.beside = beside;
+        this.random = random;
+        this.request = request;
+        this.child = request.timeline();
+        this.source = request.source();
+        this.sourceSnapshots = new SnapshotStore(objects, source.timeline());
+        this.snapshots = new SnapshotStore(objects, child);
+        this.pins = new Pins(objects);
+    }
+
+    /** @throws SealRefusedException if no repetition can succeed */
+    public Sealed run(Replay replay) throws IOException {
+        Future<WalArchive.End> archived = start(() -> archive.end(source));
+        Future<List<String>> names = start(sourceSnapshots::names);
+        Optional<Origin> origin = Origin.read(objects, child);
+        try {
+            if (origin.isEmpty()) {
+                origin = Optional.of(make(replay, upToCut(Blocking.await(archived)), Blocking.await(names)));
+            }
+        } catch (IOException e) {
+            // Once another attempt has won, the source need not keep what this one was reading.
+            origin = Thread.currentThread().isInterrupted() ? Optional.empty() : Origin.read(objects, child);
+            if (origin.isEmpty()) {
+                throw explained(e);
+            }
+        }
+        try {
+            publish(origin.get());
+        } catch (IOException e) {
+            throw explained(e);
+        }
+        requireChild();
+        return origin.get().sealed();
+    }
+
+    private WalArchive.End upToCut(WalArchive.End archived) throws SealRefusedException {
+        SealRequest.Cut cut = request.cut();
+        if (archived.end().isBefore(cut.archived())) {
+            throw new SealRefusedException(
+                    "the history in object storage ends at " + archived.end() + ", before " + cut.archived()
+                            + "; choose an earlier moment",
+                    false);
+        }
+        Lsn limit = Lsn.min(archived.end(), cut.lsn().orElse(archived.end()));
+        if (limit.isBefore(source.end())) {
+            throw notInHistory();
+        }
+        return new WalArchive.End(archived.history().upTo(limit), limit);
+    }
+
+    /** Returns the origin that has won. */
+    private Origin make(Replay replay, WalArchive.End wal, List<String> listed) throws IOException {
+        List<String> names = listed;
+        for (int choice = 0; choice < MOST_CHOICES; choice++) {
+            Optional<Manifest> start = choose(names, wal.end());
+            Optional<Origin> made = replayPinned(replay, start, wal);
+            if (made.isPresent()) {
+                Origin winner = made.get().putOrRead(objects);
+                if (winner.first().systemIdentifier() != made.get().first().systemIdentifier()) {
+                    deleteLayers(made.get());
+                }
+                return winner;
+            }
+            List<String> before = names;
+            names = sourceSnapshots.names();
+            if (start.isEmpty() && names.equals(before)) {
+                throw notInHistory();
+            }
+        }
+        throw new IOException("the source's snapshots are deleted faster than a seal can pin one: timeline=" + child);
+    }
+
+    /** Returns the newest readable manifest that has nothing after the cut. */
+    private Optional<Manifest> choose(List<String> names, Lsn limit) throws IOException {
+        List<String> candidates = new ArrayList<>(names);
+        candidates.removeIf(name -> SnapshotStore.endOf(name).isAfter(limit));
+        Optional<Instant> time = request.cut().time();
+        while (!candidates.isEmpty()) {
+            Optional<String> name = time.isPresent()
+                    ? new CommitSummaries(objects, source.timeline()).newestUpTo(time.get(), candidates)
+                    : Optional.of(candidates.getLast());
+            if (name.isEmpty()) {
+                break;
+            }
+            try {
+                return Optional.of(sourceSnapshots.read(name.get()));
+            } catch (CorruptSnapshotException e) {
+                LOG.error("a seal goes back to an earlier snapshot: timeline={} reason={}", child, e.getMessage());
+            } catch (FileNotFoundException e) {
+                LOG.debug("a snapshot was deleted since it was listed: name={}", name.get(), e);
+            }
+            candidates.remove(name.get());
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * The replay does not wait for the pin, which takes several round trips. Objects never change, so whatever it reads
+     * is right, and its result counts only if the pin holds.
+     *
+     * @return empty if the starting point is gone
+     */
+    private Optional<Origin> replayPinned(Replay replay, Optional<Manifest> start, WalArchive.End wal)
+            throws IOException {
+        long attempt = random.nextLong();
+        Future<Pins.Outcome> pin = start(() ->
+                start.isPresent() ? pins.pin(child, start.get(), attempt) : pins.pinImage(child, source, attempt));
+        // The base image is only right for some sources, and the pin finds out for which.
+        if ((start.isEmpty() || pin.isDone()) && !holds(pin)) {
+            return Optional.empty();
+        }
+        Origin made;
+        try {
+            made = replay.run(start, wal);
+        } catch (IOException e) {
+            if (!holds(pin)) {
+                return Optional.empty();
+            }
+            pins.unpin(child, source.timeline(), attempt);
+            throw e;
+        }
+        if (Blocking.await(pin) != Pins.Outcome.PINNED) {
+            deleteLayers(made);
+        }
+        return holds(pin) ? Optional.of(made) : Optional.empty();
+    }
+
+    private static boolean holds(Future<Pins.Outcome> pin) throws IOException {
+        return switch (Blocking.await(pin)) {
+            case PINNED -> true;
+            case GONE -> false;
+            case SOURCE_DELETED -> throw sourceDeleted();
+            case CHILD_DELETED -> throw childDeleted();
+        };
+    }
+
+    /** For an origin that has not won and never will. */
+    private void deleteLayers(Origin lost) throws IOException {
+        for (StoredObject object : snapshots.objectsOf(lost.first())) {
+            if (snapshots.owns(object.key())) {
+                objects.delete(object.key());
+            }
+        }
+    }
+
+    private void publish(Origin origin) throws IOException {
+        Future<List<String>> listing = start(snapshots::names);
+        // A deletion removes the origin, so one that was put after it may not be the first, and must narrow no pin.
+        if (pins.isDeleted(child)) {
+            throw childDeleted();
+        }
+        Manifest first = origin.first();
+        String name = SnapshotStore.name(first);
+        List<String> names = Blocking.await(listing);
+        Future<?> narrowed = start(() -> {
+            pins.narrow(origin.source(), first);
+            return true;
+        });
+        // A later manifest proves that the first was published. The collector may have deleted it since.
+        if (names.stream().allMatch(name::equals)) {
+            new CommitSummaries(objects, child).put(name, summary(origin), List.of());
+            snapshots.publishFirst(first);
+        }
+        Blocking.await(narrowed);
+    }
+
+    private static CommitSummary summary(Origin origin) {
+        Optional<Instant> lastCommit = origin.sealed().lastCommitAt();
+        return lastCommit.isPresent()
+                ? new CommitSummary(lastCommit, Instant.EPOCH, List.of())
+                : CommitSummary.unseen(origin.madeAt());
+    }
+
+    /** The deletion may have listed the timeline's objects before this attempt stored its own. */
+    private void requireChild() throws IOException {
+        if (pins.isDeleted(child)) {
+            collector.delete(child);
+            throw childDeleted();
+        }
+    }
+
+    /** Returns the refusal instead of a failure that the deletion of either timeline has caused. */
+    private IOException explained(IOException failure) throws IOException {
+        if (Thread.currentThread().isInterrupted()) {
+            return failure;
+        }
+        requireChild();
+        // An origin no longer needs its source, so the next attempt can finish it.
+        boolean lost = pins.isDeleted(source.timeline()) && !objects.exists(Origin.key(child));
+        return lost ? sourceDeleted() : failure;
+    }
+
+    private static SealRefusedException sourceDeleted() {
+        return new SealRefusedException("the source database was deleted; choose another source", true);
+    }
+
+    private static SealRefusedException childDeleted() {
+        return new SealRefusedException("the new database was deleted while it was being made", false);
+    }
+
+    private SealRefusedException notInHistory() {
+        SealRequest.Cut cut = request.cut();
+        String moment = cut.time()
+                .map(Instant::toString)
+                .orElse(cut.lsn().orElse(cut.archived()).toString());
+        return new SealRefusedException(
+                "the database's history no longer reaches back to " + moment + "; choose a later moment", false);
+    }
+
+    private <T> Future<T> start(Callable<T> request) {
+        return Blocking.run(beside, request);
+    }
+}

@@ -18,8 +18,11 @@ import io.spg99.storage.history.SealRequest.Contents;
 import io.spg99.storage.history.SealRequest.Cut;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
@@ -62,6 +65,7 @@ class SealerTest {
     private static Mark beforeSnapshot;
     private static Mark afterSnapshot;
     private static Mark inSecondGeneration;
+    private static Lsn segmentBoundary;
     private static Lsn archived;
 
     /** A moment between two commits, and what the database held then. */
@@ -79,7 +83,8 @@ class SealerTest {
                     connection,
                     "CREATE EXTENSION amcheck",
                     "CREATE TABLE ledger (id int PRIMARY KEY)",
-                    "CREATE TABLE big AS SELECT i, md5(i::text) FROM generate_series(1, 40000) i",
+                    "CREATE TABLE big WITH (autovacuum_enabled = off)"
+                            + " AS SELECT i, md5(i::text) FROM generate_series(1, 40000) i",
                     "CREATE INDEX ON big (md5)",
                     "CREATE UNLOGGED TABLE scratch (id int PRIMARY KEY)",
                     "CREATE SEQUENCE numbers",
@@ -89,17 +94,21 @@ class SealerTest {
             snapshot = parent.publish(worker, connection);
             leaveTransactionsUnfinished(connection);
         }
+        parent.kill();
         parent.start();
         try (Connection connection = parent.connect()) {
             run(connection, "INSERT INTO ledger VALUES (3)", "UPDATE big SET md5 = 'changed' WHERE i % 5000 = 0");
             inSecondGeneration = mark(connection);
+            run(connection, "SELECT pg_switch_wal()");
+            segmentBoundary = Lsn.parse(ask(connection, "SELECT pg_current_wal_insert_lsn()"))
+                    .segmentStart(parent.base.segmentSize());
             run(connection, "DROP TABLE big", "INSERT INTO ledger VALUES (4)");
         }
         parent.stop();
         archived = archive(parent, parent.prepare());
     }
 
-    /** The writer dies with an open and a prepared transaction, which share a row lock and so have a multixact. */
+    /** The mark has an open and a prepared transaction, which share a row lock and so have a multixact. */
     private static void leaveTransactionsUnfinished(Connection connection) throws SQLException {
         try (Connection open = parent.connect()) {
             run(open, "BEGIN", "INSERT INTO ledger VALUES (100)", "SELECT FROM ledger WHERE id = 1 FOR SHARE");
@@ -112,7 +121,6 @@ class SealerTest {
                     "INSERT INTO ledger VALUES (2)");
             afterSnapshot = mark(connection);
             run(connection, "INSERT INTO scratch VALUES (1)", "DELETE FROM big WHERE i < 100");
-            parent.kill();
         }
     }
 
@@ -135,8 +143,15 @@ class SealerTest {
     }
 
     private static Lsn archive(Timeline timeline, QuorumReply.Prepared ended) throws IOException {
-        new WalUploader(timelines.objects, timelines.pageserver, () -> true)
-                .archive(timeline.base, ended.history(), ended.end(), ended.sources());
+        TimelineBase base = timeline.base;
+        WalFetch fetch = new WalFetch(base.timeline(), timelines.pageserver, "pageserver");
+        new WalArchive(timelines.objects, base.timeline(), base.segmentSize())
+                .store(
+                        base,
+                        ended.history(),
+                        ended.end(),
+                        true,
+                        (from, to, sink) -> fetch.fetch(ended.sources(), ended.history(), from, to, sink));
         return ended.end();
     }
 
@@ -226,9 +241,18 @@ class SealerTest {
     }
 
     @Test
+    void givenACutInsideTheFirstRecordOfASegment_whenSealed_thenItEndsWithTheSegmentBefore() throws Exception {
+        Lsn insideRecord = segmentBoundary.plus(WalFiles.LONG_HEADER + 8);
+
+        assertEquals(
+                segmentBoundary,
+                sealer.seal(branch(parent.base, at(insideRecord))).cut());
+    }
+
+    @Test
     void givenACutBeforeTheFirstSnapshot_whenSealed_thenTheBaseImageAndTheWalMakeIt() throws Exception {
         Timeline branch = started(
-                request(parent.base, at(beforeSnapshot.time()), Lsn.ZERO, Contents.BRANCH_WITH_PASSWORDS, "early"));
+                request(parent.base, at(beforeSnapshot.lsn()), Lsn.ZERO, Contents.BRANCH_WITH_PASSWORDS, "early"));
 
         try (Connection connection = branch.connect()) {
             assertHolds(beforeSnapshot, connection);

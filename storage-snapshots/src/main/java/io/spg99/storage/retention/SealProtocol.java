@@ -242,8 +242,9 @@ public final class SealProtocol {
         });
         // A later manifest proves that the first was published. The collector may have deleted it since.
         if (names.stream().allMatch(name::equals)) {
-            new CommitSummaries(objects, child).put(name, summary(origin), List.of());
+            Future<?> summary = start(() -> new CommitSummaries(objects, child).put(name, summary(origin), List.of()));
             snapshots.publishFirst(first);
+            Blocking.await(summary);
         }
         Blocking.await(narrowed);
     }

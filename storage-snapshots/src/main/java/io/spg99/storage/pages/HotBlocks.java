@@ -47,7 +47,7 @@ public final class HotBlocks {
 
     public HotBlocks(ObjectStore objects, TimelineId timeline) {
         this.objects = objects;
-        this.prefix = "timelines/" + timeline + "/hot/";
+        this.prefix = PageKeys.prewarmLists(timeline);
     }
 
     /** Reads the newest list. Blocks. */

@@ -32,6 +32,10 @@ public final class PageKeys {
         return "timelines/" + timeline + "/estate/";
     }
 
+    public static String prewarmLists(TimelineId timeline) {
+        return "timelines/" + timeline + "/hot/";
+    }
+
     public static String startObjects(TimelineId timeline) {
         return "timelines/" + timeline + "/start/";
     }

@@ -3,33 +3,238 @@ package io.spg99.storage.retention;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.ManifestHeads.Head;
+import io.spg99.storage.snapshot.NextCollection;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotRetention;
+import io.spg99.storage.snapshot.SnapshotRetention.Needed;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /** Deletes the objects that no history, branch or running generation needs. Blocks. Any number may run at once. */
 public final class Collector {
 
+    /** How long sweeps skip a deleted timeline of which only pinned layers are left. Its children collect it. */
+    private static final Duration REST = Duration.ofHours(6);
+
+    private final ObjectStore objects;
+    private final Duration grace;
+    private final Clock clock;
+    private final BooleanSupplier mayDelete;
+    private final int parallel;
+    private final Pins pins;
+    private final SnapshotRetention snapshots;
+    private final DeletedTimelines deleted;
+
+    /** Until when sweeps skip a deleted timeline. */
+    private final Map<TimelineId, Instant> resting = new ConcurrentHashMap<>();
+
     /**
-     * @param grace how long a replaced snapshot, and an object that nothing names, is kept for a reader that has just found it
+     * @param grace how long a replaced snapshot, and an object that nothing names, is kept for a reader that has just
+     *     found it
      * @param mayDelete false while a node that knows nothing of histories may be in the cluster
      */
-    public Collector(ObjectStore objects, Duration grace, Clock clock, java.util.function.BooleanSupplier mayDelete) {}
+    public Collector(ObjectStore objects, Duration grace, Clock clock, BooleanSupplier mayDelete) {
+        this(objects, grace, clock, mayDelete, SnapshotRetention.PARALLEL);
+    }
 
-    /** Keeps what is needed to cut the timeline at {@code keepFrom} and at any later time. */
+    /** @param parallel the most requests at once; with 1, the caller's thread makes all of them, in a fixed order */
+    public Collector(ObjectStore objects, Duration grace, Clock clock, BooleanSupplier mayDelete, int parallel) {
+        this.objects = objects;
+        this.grace = grace;
+        this.clock = clock;
+        this.mayDelete = mayDelete;
+        this.parallel = parallel;
+        this.pins = new Pins(objects);
+        this.snapshots = new SnapshotRetention(grace, parallel);
+        this.deleted = new DeletedTimelines(objects, snapshots, clock, parallel);
+    }
+
+    /**
+     * Keeps what is needed to cut the timeline at {@code keepFrom} and at any later time. {@link Retained#again} assumes
+     * that the window keeps its length, which is the time from {@code keepFrom} to now.
+     */
     public Retained collect(TimelineBase base, Instant keepFrom) throws IOException {
-        throw new UnsupportedOperationException();
+        TimelineId timeline = base.timeline();
+        SnapshotStore store = new SnapshotStore(objects, timeline);
+        NextCollection next = new NextCollection(clock.millis(), grace);
+        if (!mayDelete.getAsBoolean()) {
+            next.poll();
+            return retained(base, store, snapshots.needed(store), next);
+        }
+        if (pins.isDeleted(timeline)) {
+            return retained(base, store, snapshots.needed(store), next);
+        }
+        snapshots.expire(store, base, keepFrom, next);
+        Needed needed = snapshots.deleteLayers(store, next);
+        if (needed.isKnown()) {
+            deleteWal(base, needed);
+            snapshots.delete(
+                    objects,
+                    StartHints.stale(
+                            objects, timeline, needed.manifests().names().getLast()));
+            release(timeline, foreign(store, needed.objects()));
+        }
+        if (!needed.pinned().sealing().isEmpty()) {
+            next.poll();
+            endSeals(timeline, needed.pinned().sealing());
+        }
+        return retained(base, store, needed, next);
+    }
+
+    private void deleteWal(TimelineBase base, Needed needed) throws IOException {
+        new WalArchive(objects, base.timeline(), base.segmentSize(), parallel).deleteBefore(needed.walFrom());
+        if (!needed.onImage()) {
+            Lsn oldest = needed.manifests().readable().getFirst().end();
+            new CommitSummaries(objects, base.timeline(), parallel)
+                    .deleteBefore(
+                            Lsn.min(oldest, needed.pinned().pin().walFrom().orElse(oldest)));
+        }
+    }
+
+    private static Retained retained(TimelineBase base, SnapshotStore store, Needed needed, NextCollection next)
+            throws IOException {
+        List<Head> manifests = needed.manifests().readable();
+        Lsn earliest = needed.onImage() || manifests.isEmpty()
+                ? base.end()
+                : manifests.getFirst().end();
+        long stored = store.storedBytes();
+        long live =
+                manifests.isEmpty() ? 0 : store.liveBytes(manifests.getLast().objects());
+        return new Retained(earliest, stored, Math.min(live, stored), next.due());
     }
 
     /** Deletes a timeline, except for what its children need. Repeating it is harmless. */
     public void delete(TimelineId timeline) throws IOException {
-        throw new UnsupportedOperationException();
+        deleted.mark(timeline);
+        if (mayDelete.getAsBoolean()) {
+            finish(timeline);
+        } else if (pins.on(timeline, parallel).children().isEmpty()) {
+            deleted.reclaim(timeline);
+        }
     }
 
-    /** Continues every deletion that is unfinished. */
+    /** Continues every deletion that is unfinished. One that fails does not hold up the others. */
     public void sweep() throws IOException {
-        throw new UnsupportedOperationException();
+        if (!mayDelete.getAsBoolean()) {
+            return;
+        }
+        List<TimelineId> marked = pins.timelines(Pins.DELETED);
+        Instant now = clock.instant();
+        resting.values().removeIf(until -> until.isBefore(now));
+        IOException failure = null;
+        for (TimelineId timeline : marked) {
+            try {
+                if (!resting.containsKey(timeline)) {
+                    sweep(timeline);
+                }
+            } catch (InterruptedIOException e) {
+                throw e;
+            } catch (IOException e) {
+                failure = failure == null ? e : failure;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private void sweep(TimelineId timeline) throws IOException {
+        // A writer that began before the deletion has ended by the time at which the marker is old.
+        boolean old = deleted.isOld(timeline);
+        Pins.Pinned pinned = finish(timeline);
+        if (old && pinned.children().isEmpty()) {
+            deleted.forgetIfEmpty(timeline);
+        } else if (old && pinned.sealing().isEmpty() && !pinned.damaged()) {
+            resting.put(timeline, clock.instant().plus(REST));
+        }
+    }
+
+    private Pins.Pinned finish(TimelineId timeline) throws IOException {
+        Pins.Pinned pinned = deleted.reclaim(timeline);
+        if (!pinned.damaged()) {
+            release(
+                    timeline,
+                    foreign(new SnapshotStore(objects, timeline), pinned.pin().objects()));
+        }
+        endSeals(timeline, pinned.sealing());
+        return pinned;
+    }
+
+    /** Narrows the pins that an attempt has left when it crashed after its seal, or its child, had come to an end. */
+    private void endSeals(TimelineId parent, List<TimelineId> sealing) throws IOException {
+        for (TimelineId child : sealing) {
+            if (pins.parentsOf(child).contains(parent)) {
+                Optional<Set<String>> needed = reclaim(child);
+                if (needed.isPresent()) {
+                    release(child, needed.get());
+                }
+            } else if (new SnapshotStore(objects, child).names().isEmpty()) {
+                // The link is put before the pin, and removed only with the marker of the child's deletion.
+                pins.limit(child, parent, Set.of());
+                pins.removeSuperseded(child, parent);
+            }
+        }
+    }
+
+    /** A timeline, and the objects of its ancestors that it and its descendants need. */
+    private record Need(TimelineId timeline, Set<String> objects) {}
+
+    private record Edge(TimelineId child, TimelineId parent) {}
+
+    /**
+     * Narrows a timeline's pin, collects the parent, and goes on upwards while pins change. What a new limit supersedes
+     * is removed last and from the top down, so after a crash the next call finds the way up again.
+     */
+    private void release(TimelineId timeline, Set<String> needed) throws IOException {
+        List<Edge> narrowed = new ArrayList<>();
+        List<Need> open = new ArrayList<>(List.of(new Need(timeline, needed)));
+        while (!open.isEmpty()) {
+            Need child = open.removeLast();
+            for (TimelineId parent : pins.parentsOf(child.timeline())) {
+                Edge edge = new Edge(child.timeline(), parent);
+                if (!narrowed.contains(edge) && pins.limit(child.timeline(), parent, child.objects())) {
+                    narrowed.add(edge);
+                    reclaim(parent).ifPresent(keys -> open.add(new Need(parent, keys)));
+                }
+            }
+        }
+        for (Edge edge : narrowed.reversed()) {
+            pins.removeSuperseded(edge.child(), edge.parent());
+            resting.remove(edge.parent());
+        }
+    }
+
+    /** Deletes what can go whatever the timeline's window is. Returns the foreign objects it needs, if that is known. */
+    private Optional<Set<String>> reclaim(TimelineId timeline) throws IOException {
+        SnapshotStore store = new SnapshotStore(objects, timeline);
+        if (pins.isDeleted(timeline)) {
+            Pins.Pinned pinned = deleted.reclaim(timeline);
+            return pinned.damaged()
+                    ? Optional.empty()
+                    : Optional.of(foreign(store, pinned.pin().objects()));
+        }
+        Needed needed = snapshots.deleteLayers(store, new NextCollection(clock.millis(), grace));
+        return needed.isKnown() ? Optional.of(foreign(store, needed.objects())) : Optional.empty();
+    }
+
+    private static Set<String> foreign(SnapshotStore store, Set<String> keys) {
+        return keys.stream().filter(key -> !store.owns(key)).collect(Collectors.toSet());
     }
 }

@@ -42,8 +42,15 @@ public final class CommitSummaries {
     private final SnapshotStore snapshots;
     private final String summaries;
     private final String notable;
+    private final int parallel;
 
     public CommitSummaries(ObjectStore objects, TimelineId timeline) {
+        this(objects, timeline, PARALLEL);
+    }
+
+    /** @param parallel the most requests at once of a search or a deletion */
+    public CommitSummaries(ObjectStore objects, TimelineId timeline, int parallel) {
+        this.parallel = parallel;
         this.objects = objects;
         this.snapshots = new SnapshotStore(objects, timeline);
         this.summaries = "timelines/" + timeline + "/commits/summaries/";
@@ -115,7 +122,7 @@ public final class CommitSummaries {
         List<String> open = manifestNames;
         while (!open.isEmpty()) {
             List<String> probes = spread(open);
-            List<Optional<Instant>> bounds = Parallel.map(probes, PARALLEL, this::upperBound);
+            List<Optional<Instant>> bounds = Parallel.map(probes, parallel, this::upperBound);
             int from = 0;
             int to = open.size();
             for (int i = probes.size() - 1; i >= 0 && from == 0; i--) {
@@ -190,7 +197,7 @@ public final class CommitSummaries {
         names(notable).stream()
                 .filter(name -> !SnapshotStore.endOf(name).isAfter(position))
                 .forEach(name -> keys.add(notable + name));
-        Parallel.map(keys, PARALLEL, key -> {
+        Parallel.map(keys, parallel, key -> {
             objects.delete(key);
             return key;
         });

@@ -1,27 +1,49 @@
 package io.spg99.storage.snapshot;
 
-import java.io.FileNotFoundException;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.ManifestHeads.Head;
+import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
 
 /**
- * Deletes what no snapshot needs any more. The newest snapshot always stays, and so does what was made within the retention
- * time: a reader that has just found a manifest needs its layers for that long at most. A layer that was begun after the newest snapshot
- * may be that of the next one, however long it takes to be stored. A snapshot that a generation reads through stays as long as that generation says so; of one that was killed
- * that is until a later one has made a checkpoint.
+ * Deletes the manifests and layers of one timeline that nothing needs. All methods block, and any number of them may
+ * run at once, in any number of processes.
+ *
+ * <p>The order is what makes it safe: it deletes manifests, then lists the remaining ones, then lists the {@link Pins},
+ * and only then deletes the layers that none of these names.
  */
 public final class SnapshotRetention {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRetention.class);
+    /** Requests at once, which is also what an object store makes for one call. */
+    public static final int PARALLEL = 32;
 
-    private SnapshotRetention() {}
+    /** No snapshot or seal takes this long from beginning a layer to publishing its manifest. */
+    private static final Duration LONGEST_RUN = Duration.ofDays(1);
+
+    private final Duration grace;
+    private final int parallel;
+    private final ManifestHeads heads;
+
+    /**
+     * @param grace how long a replaced manifest is kept for a reader that has just found it
+     * @param parallel the most requests at once; with 1, the caller's thread makes all of them, in a fixed order
+     */
+    public SnapshotRetention(Duration grace, int parallel) {
+        this.grace = grace;
+        this.parallel = parallel;
+        this.heads = new ManifestHeads(parallel);
+    }
 
     /**
      * @param deleted names of the objects that were deleted
@@ -35,106 +57,136 @@ public final class SnapshotRetention {
     }
 
     /**
-     * Blocks. A manifest that is damaged is reported by name; as nobody knows which layers it needs, none is deleted as long as it stays.
+     * What a timeline needs from now on. The parts were read in this order, so a seal that is missing from the pins can
+     * only start from one of these manifests, a later one, or the base image if that is still allowed.
+     */
+    public record Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned) {
+
+        /** Returns false if something is damaged or there is no manifest. Nothing may be deleted then. */
+        public boolean isKnown() {
+            return !manifests.readable().isEmpty() && !manifests.hasDamaged() && !pinned.damaged();
+        }
+
+        /** Returns the keys of layers and run tables, whoever owns them. */
+        public Set<String> objects() {
+            Set<String> keys = new HashSet<>(pinned.pin().objects());
+            manifests.readable().forEach(head -> head.objects().forEach(object -> keys.add(object.key())));
+            return keys;
+        }
+
+        /** Returns the position before which no WAL is needed. It is zero if all WAL may be. */
+        public Lsn walFrom() {
+            return onImage || !isKnown()
+                    ? Lsn.ZERO
+                    : Stream.concat(manifests.readable().stream().map(Head::walStart), pinned.pin().walFrom().stream())
+                            .reduce(Lsn::min)
+                            .orElseThrow();
+        }
+    }
+
+    /** Like {@link #thin}, for a caller that does it once. */
+    public static Collected collect(SnapshotStore store, long nowMillis, Duration retention) throws IOException {
+        return new SnapshotRetention(retention, PARALLEL).thin(store, nowMillis);
+    }
+
+    /**
+     * Does what is safe for any retention window: it thins the manifests, and deletes the layers that nothing needs.
      *
      * @param nowMillis since 1970
      */
-    public static Collected collect(SnapshotStore store, long nowMillis, Duration retention) throws IOException {
-        long before = nowMillis - retention.toMillis();
-        List<String> superfluous = new ArrayList<>();
-        List<String> names = store.names();
-        Set<String> held = held(store, names, superfluous);
-        Kept kept = new Kept(store);
-        // From the newest on: a manifest was in use until the next one was made.
-        long replacedAt = Long.MAX_VALUE;
-        for (String name : names.reversed()) {
-            if (replacedAt < before && !held.contains(name)) {
-                superfluous.add(store.copies() + name);
-                superfluous.add(store.manifests() + name);
-            } else {
-                replacedAt = kept.add(name).orElse(replacedAt);
-            }
+    public Collected thin(SnapshotStore store, long nowMillis) throws IOException {
+        NextCollection next = new NextCollection(nowMillis, grace);
+        List<String> deleted = new ArrayList<>();
+        ManifestHeads.Listing listing = heads.list(store);
+        if (!listing.readable().isEmpty()) {
+            deleted.addAll(new ManifestRetention(store, listing, next).superfluous(Optional.empty()));
+            delete(store.objects(), deleted);
         }
-        // Manifests are deleted first, so that none is left that names a layer which is gone.
-        delete(store, superfluous);
-        String prefix = store.layers();
-        List<String> keys = store.objects().list(prefix);
-        // A manifest that was published meanwhile may rely on one that was just deleted: its publisher saw that one.
-        Set<String> known = new HashSet<>(names);
-        for (String name : store.names()) {
-            if (!known.contains(name)) {
-                kept.add(name);
-            }
-        }
-        boolean more = kept.manifests > 1;
-        List<String> unused = new ArrayList<>();
-        for (String key : keys) {
-            String name = key.substring(prefix.length());
-            if (Layer.isName(name) && !kept.keys.contains(key)) {
-                boolean goes = kept.allRead && Layer.madeAtMillis(name) < Math.min(before, kept.newestMadeAt);
-                more |= !goes;
-                if (goes) {
-                    unused.add(key);
-                }
-            }
-        }
-        delete(store, unused);
-        superfluous.addAll(unused);
-        return new Collected(superfluous, more);
+        deleteLayers(store, next, deleted);
+        return new Collected(deleted, next.due().isPresent());
     }
 
-    private static void delete(SnapshotStore store, List<String> keys) throws IOException {
-        for (String key : keys) {
-            store.objects().delete(key);
-        }
-    }
-
-    /** The manifests that stay, and the objects that they name. It decodes neither their files nor their run tables. */
-    private static final class Kept {
-        private final SnapshotStore store;
-        private final Set<String> keys = new HashSet<>();
-        private int manifests;
-        private boolean allRead = true;
-        private long newestMadeAt = Long.MIN_VALUE;
-
-        Kept(SnapshotStore store) {
-            this.store = store;
-        }
-
-        /** Returns when the manifest was made, if it can be read. */
-        OptionalLong add(String name) throws IOException {
-            manifests++;
-            try {
-                ManifestCodec.Head head = store.readHead(name);
-                keys.addAll(store.ownKeys(head.manifest().layers(), head.tableObjects()));
-                newestMadeAt = Math.max(newestMadeAt, head.manifest().madeAtMillis());
-                return OptionalLong.of(head.manifest().madeAtMillis());
-            } catch (CorruptSnapshotException e) {
-                LOG.error("no layers are deleted: timeline={}", store.timeline(), e);
-                allRead = false;
-            } catch (FileNotFoundException e) {
-                LOG.debug("another Pageserver has deleted it: snapshot={}", name, e);
-            }
-            return OptionalLong.empty();
-        }
-    }
-
-    /** Snapshots that are read; whose reader cannot run any more goes to {@code superfluous}. */
-    private static Set<String> held(SnapshotStore store, List<String> names, List<String> superfluous)
+    /** Thins the manifests, and gives up every starting point that a cut at {@code keepFrom} or later does not need. */
+    public void expire(SnapshotStore store, TimelineBase base, Instant keepFrom, NextCollection next)
             throws IOException {
-        Set<String> held = new HashSet<>();
-        // Names end with the generation that wrote the end.
-        String newest =
-                names.isEmpty() ? "" : names.getLast().substring(names.getLast().indexOf('-') + 1);
-        for (String key : store.objects().list(store.holds())) {
-            String name = key.substring(store.holds().length());
-            int dash = name.indexOf('-');
-            if (dash > 0 && name.substring(0, dash).compareTo(newest) >= 0) {
-                held.add(name.substring(dash + 1));
-            } else {
-                superfluous.add(key);
+        ManifestHeads.Listing listing = heads.list(store);
+        if (listing.readable().isEmpty()) {
+            return;
+        }
+        ManifestRetention manifests = new ManifestRetention(store, listing, next);
+        Optional<String> anchor =
+                manifests.anchor(keepFrom, new CommitSummaries(store.objects(), store.timeline(), parallel));
+        List<String> superfluous = manifests.superfluous(anchor);
+        delete(store.objects(), superfluous);
+        Set<String> gone = Set.copyOf(superfluous);
+        Head oldest = listing.readable().stream()
+                .filter(head -> !gone.contains(store.manifests() + head.name()))
+                .findFirst()
+                .orElseThrow();
+        Pins pins = new Pins(store.objects());
+        if (anchor.isPresent()
+                && oldest.walStart().isAfter(base.start())
+                && pins.beginsOnImage(base.timeline())
+                && next.hasPassed(next.graceEnd(listing.readable().getFirst().madeAtMillis()))) {
+            pins.giveUpImage(base.timeline());
+        }
+    }
+
+    /** Reads what the timeline needs, and deletes nothing. */
+    public Needed needed(SnapshotStore store) throws IOException {
+        Pins pins = new Pins(store.objects());
+        ManifestHeads.Listing manifests = heads.list(store);
+        boolean onImage = pins.beginsOnImage(store.timeline());
+        return new Needed(manifests, onImage, pins.on(store.timeline(), parallel));
+    }
+
+    /** Deletes the timeline's own layers and run tables that no manifest and no pin names. */
+    public Needed deleteLayers(SnapshotStore store, NextCollection next) throws IOException {
+        return deleteLayers(store, next, new ArrayList<>());
+    }
+
+    private Needed deleteLayers(SnapshotStore store, NextCollection next, List<String> deleted) throws IOException {
+        List<String> layers = store.objects().list(store.layers());
+        Needed needed = needed(store);
+        if (!needed.isKnown()) {
+            if (needed.manifests().hasDamaged() || needed.pinned().damaged()) {
+                next.poll();
+            }
+            return needed;
+        }
+        Set<String> named = needed.objects();
+        List<Long> snapshotTimes =
+                needed.manifests().readable().stream().map(Head::madeAtMillis).toList();
+        List<String> unused = new ArrayList<>(needed.pinned().strayLimits());
+        for (String key : layers) {
+            String name = key.substring(store.layers().length());
+            if (Layer.isName(name) && !named.contains(key) && isAbandoned(name, snapshotTimes, next)) {
+                unused.add(key);
             }
         }
-        return held;
+        delete(store.objects(), unused);
+        deleted.addAll(unused);
+        return needed;
+    }
+
+    /**
+     * A layer that nothing names may belong to the next manifest, however long its upload takes. Once another snapshot
+     * was made after the layer was begun, {@link SnapshotStore#publish} refuses that manifest.
+     */
+    private static boolean isAbandoned(String layer, List<Long> snapshotTimes, NextCollection next) {
+        long begun = Layer.madeAtMillis(layer);
+        return next.hasPassed(snapshotTimes.stream()
+                .filter(madeAt -> madeAt > begun)
+                .min(Comparator.naturalOrder())
+                .map(next::graceEnd)
+                .orElse(next.graceEnd(begun + LONGEST_RUN.toMillis())));
+    }
+
+    /** Deletes objects in parallel, so in no particular order. */
+    public void delete(ObjectStore objects, List<String> keys) throws IOException {
+        Parallel.map(keys, parallel, key -> {
+            objects.delete(key);
+            return key;
+        });
     }
 }

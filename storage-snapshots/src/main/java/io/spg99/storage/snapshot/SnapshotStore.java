@@ -113,7 +113,11 @@ public final class SnapshotStore {
 
     /** Names of all manifests, oldest first. */
     public List<String> names() throws IOException {
-        String prefix = manifests();
+        return namesBelow(manifests());
+    }
+
+    /** The names of manifests that follow a prefix in the keys of objects, oldest first. */
+    List<String> namesBelow(String prefix) throws IOException {
         return objects.list(prefix).stream()
                 .map(key -> key.substring(prefix.length()))
                 .filter(name -> NAME.matcher(name).matches())
@@ -179,14 +183,18 @@ public final class SnapshotStore {
     /**
      * Makes a snapshot real, at once or not at all. Its layers must be there already.
      *
-     * @return false if there is a snapshot of that end already; that one stays
+     * @return false if there is a snapshot of that end already, or a later one; that one stays
      * @throws IOException if a layer is not there: another Pageserver has made newer snapshots meanwhile, and deleted it
      */
     public boolean publish(Manifest manifest) throws IOException {
         return publish(manifest, Optional.empty());
     }
 
-    /** Like {@link #publish(Manifest)}, but it does not look for the objects that it shares with {@code before}. */
+    /**
+     * Like {@link #publish(Manifest)}, but it does not look for the objects that it shares with {@code before}.
+     *
+     * @throws IOException if {@code before} is no longer the newest snapshot, unless the newer one has the same end
+     */
     public boolean publish(Manifest manifest, Manifest before) throws IOException {
         return publish(manifest, Optional.of(before));
     }
@@ -199,13 +207,28 @@ public final class SnapshotStore {
     }
 
     private boolean publish(Manifest manifest, Optional<Manifest> before) throws IOException {
-        requireObjects(manifest, before);
+        // A collector may be deleting what the manifest shares with an outdated one, and a check could not tell.
+        String first = manifests() + name(before.orElse(manifest));
+        List<String> listed = objects.listAfter(manifests(), first.substring(0, first.length() - 1));
+        if (listed.contains(manifests() + name(manifest))) {
+            return false;
+        }
+        Optional<String> newer = firstReadableAfter(first, listed);
+        if (newer.isPresent() && before.isEmpty()) {
+            return false;
+        }
+        if (newer.isPresent()) {
+            throw new IOException("another Pageserver has published a snapshot meanwhile: timeline=" + timeline
+                    + " published=" + newer.get() + " refused=" + name(manifest));
+        }
+        requireObjects(manifest, before.filter(older -> listed.contains(first)));
         byte[] encoded = ManifestCodec.encode(manifest);
         boolean published = put(manifests() + name(manifest), encoded);
         if (published) {
             try {
                 // Another Pageserver may have deleted objects since the first check.
-                requireObjects(manifest, before);
+                boolean shares = before.isPresent() && !before.get().layers().isEmpty() && has(before.get());
+                requireObjects(manifest, shares ? before : Optional.empty());
             } catch (FileNotFoundException e) {
                 objects.delete(manifests() + name(manifest));
                 throw e;
@@ -216,15 +239,31 @@ public final class SnapshotStore {
         return published;
     }
 
+    /** A damaged manifest does not count, because the next snapshot is made from the one before it. */
+    private Optional<String> firstReadableAfter(String first, List<String> keys) throws IOException {
+        for (String key : keys) {
+            String name = key.substring(manifests().length());
+            if (key.compareTo(first) > 0 && NAME.matcher(name).matches()) {
+                try {
+                    readHead(name);
+                    return Optional.of(name);
+                } catch (CorruptSnapshotException e) {
+                    LOG.debug("publishing beside a damaged manifest: name={}", name, e);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     /**
      * A manifest is deleted before its objects, so all objects of {@code before} exist while it does. The other objects
      * are new, and names begin with the time, so listing them costs the same in a database of any size.
+     *
+     * @param before a manifest that was just seen to exist
      */
     private void requireObjects(Manifest manifest, Optional<Manifest> before) throws IOException {
         Set<String> required = ownKeys(manifest.layers(), manifest.tableObjects());
-        if (before.isPresent() && !before.get().layers().isEmpty() && has(before.get())) {
-            required.removeAll(ownKeys(before.get().layers(), before.get().tableObjects()));
-        }
+        before.ifPresent(existing -> required.removeAll(ownKeys(existing.layers(), existing.tableObjects())));
         if (required.isEmpty()) {
             return;
         }
@@ -272,11 +311,23 @@ public final class SnapshotStore {
 
     /** The objects that reads of a snapshot need: those with run tables, and then the layers, the newest first. */
     public List<StoredObject> objectsOf(Manifest manifest) {
+        return objectsOf(manifest.layers(), manifest.tableObjects());
+    }
+
+    /** The bytes of those objects of a snapshot that belong to this timeline. */
+    public long liveBytes(List<StoredObject> objectsOfSnapshot) {
+        return objectsOfSnapshot.stream()
+                .filter(object -> owns(object.key()))
+                .mapToLong(StoredObject::bytes)
+                .sum();
+    }
+
+    List<StoredObject> objectsOf(List<Layer> layers, List<TableObject> tableObjects) {
         List<StoredObject> all = new ArrayList<>();
-        for (TableObject object : manifest.tableObjects()) {
+        for (TableObject object : tableObjects) {
             all.add(new StoredObject(key(object.owner(), object.name()), object.bytes()));
         }
-        manifest.layers().stream()
+        layers.stream()
                 .sorted(Comparator.comparing((Layer layer) -> layer.name()).reversed())
                 .forEach(layer -> all.add(new StoredObject(key(layer.owner(), layer.name()), layer.bytes())));
         return List.copyOf(all);
@@ -296,7 +347,24 @@ public final class SnapshotStore {
         return holds() + "%08X-".formatted(generation) + name(manifest);
     }
 
-    String holds() {
+    /**
+     * Returns the name of the manifest that a hold protects. It is empty if the hold is void, because the newest
+     * manifest has WAL of a later generation than the one that put the hold.
+     */
+    public Optional<String> heldBy(String hold, String newestManifest) {
+        String name = hold.substring(holds().length());
+        int dash = name.indexOf('-');
+        String newestGeneration = newestManifest.substring(newestManifest.indexOf('-') + 1);
+        return dash > 0 && name.substring(0, dash).compareTo(newestGeneration) >= 0
+                ? Optional.of(name.substring(dash + 1))
+                : Optional.empty();
+    }
+
+    public String anchors() {
+        return "timelines/" + timeline + "/anchors/";
+    }
+
+    public String holds() {
         return "timelines/" + timeline + "/held/";
     }
 
@@ -326,11 +394,11 @@ public final class SnapshotStore {
         return "timelines/" + timeline + "/snapshots/";
     }
 
-    String copies() {
+    public String copies() {
         return "timelines/" + timeline + "/snapshot-copies/";
     }
 
-    String layers() {
+    public String layers() {
         return key(Optional.empty(), "");
     }
 

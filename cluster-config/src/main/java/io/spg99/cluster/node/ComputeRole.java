@@ -66,6 +66,9 @@ final class ComputeRole {
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
 
+    /** There is one for the node, so that all its actors see the same {@link SystemTimeline#recovery}. */
+    private final SystemTimeline systemTimeline;
+
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
 
@@ -73,6 +76,8 @@ final class ComputeRole {
         this.node = node;
         this.discovery = discovery;
         this.storage = node.resources().storage();
+        this.systemTimeline =
+                new SystemTimeline(storage.objects(), node.settings().secrets().systemTimeline());
         this.services = startServices();
     }
 
@@ -87,8 +92,7 @@ final class ComputeRole {
                 node.system(),
                 services,
                 new SystemDatabase.Surroundings(
-                        new SystemTimeline(
-                                storage.objects(), node.settings().secrets().systemTimeline()),
+                        systemTimeline,
                         timeline -> new Base(
                                 storage.images().ensure(), storage.images().newBase(timeline)),
                         discovery.safekeepers(),

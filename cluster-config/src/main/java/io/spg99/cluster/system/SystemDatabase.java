@@ -9,6 +9,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
@@ -20,6 +21,7 @@ import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,7 +56,7 @@ import org.slf4j.LoggerFactory;
 public final class SystemDatabase {
 
     /** The name of the database and of its owner. */
-    static final String NAME = "spg99";
+    public static final String NAME = "spg99";
 
     /** The id in logs and directory names. */
     public static final String ID = "system";
@@ -76,6 +78,8 @@ public final class SystemDatabase {
     /** Each probe starts a server process. */
     private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
 
+    private static final Duration RELEASE_AGAIN = Duration.ofMinutes(10);
+
     private static final Database.Command LOOK = new Database.FromGateway(new LeaseCommand.Unanswered(ID));
 
     private sealed interface Message {}
@@ -92,6 +96,12 @@ public final class SystemDatabase {
     private enum Look implements Message {
         INSTANCE
     }
+
+    private enum Release implements Message {
+        INSTANCE
+    }
+
+    private record Released(Optional<Throwable> failure) implements Message {}
 
     private record Failed(String step, Throwable reason) implements Message {}
 
@@ -246,7 +256,8 @@ public final class SystemDatabase {
 
     private Behavior<Message> onPromised(Promised promised) {
         LOG.info("the system database starts after generation {}", promised.generation());
-        Tunables tunables = new Tunables(IdleTimeout.NEVER, false, Profile.L1, Profile.L1, PoolMode.SESSION);
+        Tunables tunables = new Tunables(IdleTimeout.NEVER, false, Profile.L1, Profile.L1, PoolMode.SESSION)
+                .with(new Retention(Duration.ZERO, Optional.empty()));
         DatabaseSpec spec = new DatabaseSpec(
                 ID,
                 NAME,
@@ -254,7 +265,7 @@ public final class SystemDatabase {
                 NAME,
                 NAME,
                 Profile.L1,
-                surroundings.timeline().id().value(),
+                promised.base().timeline().timeline().value(),
                 tunables);
         ActorRef<Database.Command> database = context.spawn(
                 Database.ofJournal(
@@ -266,11 +277,39 @@ public final class SystemDatabase {
                 ID);
         context.watch(database);
         timers.startTimerWithFixedDelay(Look.INSTANCE, LOOK_EVERY);
+        releaseFormerTimelines();
         return stash.unstashAll(running(database, false));
+    }
+
+    /**
+     * Only now are the timelines from before a recovery of no further use: until the Safekeepers have the new one,
+     * another attempt at recovery would start from them.
+     */
+    private void releaseFormerTimelines() {
+        context.pipeToSelf(
+                blocking(surroundings.timeline()::formerTimelines)
+                        .thenCompose(former -> CompletableFuture.allOf(former.stream()
+                                .map(timeline ->
+                                        services.timelines().delete(timeline).toCompletableFuture())
+                                .toArray(CompletableFuture[]::new))),
+                (done, failure) -> new Released(Optional.ofNullable(failure)));
+    }
+
+    private Behavior<Message> onReleased(Released released) {
+        released.failure().ifPresent(reason -> {
+            LOG.warn("cannot delete the system database's former timelines yet: {}", reason.toString());
+            timers.startSingleTimer(Release.INSTANCE, RELEASE_AGAIN);
+        });
+        return Behaviors.same();
     }
 
     private Behavior<Message> running(ActorRef<Database.Command> database, boolean leaving) {
         return Behaviors.receive(Message.class)
+                .onMessage(Released.class, this::onReleased)
+                .onMessage(Release.class, release -> {
+                    releaseFormerTimelines();
+                    return Behaviors.same();
+                })
                 .onMessage(Look.class, look -> {
                     database.tell(LOOK);
                     return Behaviors.same();

@@ -12,35 +12,69 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Where the system database's timeline begins. Of every other timeline the journal knows that; of the one in which the journal
- * is, two objects say it, each written once:
+ * Says which timeline the system database has, and where that timeline begins. The journal stores this for every other
+ * database, but the journal is in the system database. Each recovery from the bucket gives the system database a new
+ * timeline, and the recovery with the highest number is the current one. Each of these objects is written once:
  *
  * <pre>
- * system/&lt;timeline&gt;/begin     JSON in one line, and its CRC-32C in the next
- * system/&lt;timeline&gt;/created   nothing: Safekeepers have the timeline, and must not be told to begin it again
+ * system/&lt;id&gt;/begin                    the first timeline: JSON in one line, and its CRC-32C in the next
+ * system/&lt;id&gt;/created                  empty: the Safekeepers have the timeline, and must not create it again
+ * system/&lt;id&gt;/recoveries/&lt;n&gt;/begin     the timeline of recovery n, from 1, in the same encoding
+ * system/&lt;id&gt;/recoveries/&lt;n&gt;/created
  * </pre>
  *
- * Methods block.
+ * Methods block. Thread-safe.
  */
 public final class SystemTimeline {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The format version of {@link Begin}. */
+    /** The format version of {@link Begin} and of {@link Successor}. */
     private static final int FORMAT = 1;
 
     private static final int ID_BYTES = 16;
 
+    /** Far more than a record has. */
+    private static final int MOST_RECORD_BYTES = 1 << 20;
+
+    private static final int UNKNOWN = -1;
+
+    private static final Pattern SUCCESSOR_KEY = Pattern.compile(".*/([0-9]{9})/begin");
+
     private final ObjectStore objects;
     private final TimelineId id;
+    private final AtomicInteger recovery = new AtomicInteger(UNKNOWN);
 
     @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
     private record Begin(
-            int format, String image, long systemIdentifier, int segmentSize, long start, byte[] firstWal) {}
+            int format, String image, long systemIdentifier, int segmentSize, long start, byte[] firstWal) {
+
+        static Begin of(Base base) {
+            TimelineBase timeline = base.timeline();
+            return new Begin(
+                    FORMAT,
+                    base.image(),
+                    timeline.systemIdentifier(),
+                    timeline.segmentSize(),
+                    timeline.start().value(),
+                    timeline.firstWal());
+        }
+
+        Base toBase(TimelineId timeline) {
+            return new Base(image, new TimelineBase(timeline, systemIdentifier, segmentSize, Lsn.of(start), firstWal));
+        }
+    }
+
+    private record Successor(int format, String timeline, Begin begin) {}
 
     /** Makes another beginning each time; only one is ever used. */
     @FunctionalInterface
@@ -55,70 +89,126 @@ public final class SystemTimeline {
 
     /** @param masterKey distinguishes platforms that share a bucket */
     public static TimelineId id(byte[] masterKey) {
+        return derive("spg99 system database", masterKey);
+    }
+
+    private static TimelineId derive(String purpose, byte[] input) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update("spg99 system database".getBytes(StandardCharsets.US_ASCII));
-            return new TimelineId(HexFormat.of().formatHex(digest.digest(masterKey), 0, ID_BYTES));
+            digest.update(purpose.getBytes(StandardCharsets.US_ASCII));
+            return new TimelineId(HexFormat.of().formatHex(digest.digest(input), 0, ID_BYTES));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java has SHA-256", e);
         }
     }
 
+    /** Returns the id of the first timeline. It names the platform, also after a recovery. */
     public TimelineId id() {
         return id;
     }
 
-    private String begin() {
-        return "system/" + id + "/begin";
+    /**
+     * Returns the number of the recovery that this node belongs to; 0 if there never was one. The first call reads it,
+     * and it stays the same for this object, so a node's system database and its Database actors always agree on it.
+     */
+    public int recovery() throws IOException {
+        if (recovery.get() == UNKNOWN) {
+            recovery.compareAndSet(UNKNOWN, latestRecovery());
+        }
+        return recovery.get();
     }
 
-    private String created() {
-        return "system/" + id + "/created";
+    /** Returns the highest number that object storage has now. */
+    public int latestRecovery() throws IOException {
+        return objects.list("system/" + id + "/recoveries/").stream()
+                .map(SUCCESSOR_KEY::matcher)
+                .filter(Matcher::matches)
+                .mapToInt(key -> Integer.parseInt(key.group(1)))
+                .max()
+                .orElse(0);
     }
 
-    /** Returns the stored base, or stores a new one. The first writer wins. */
+    private String key(int number, String name) {
+        return "system/" + id + (number == 0 ? "/" : "/recoveries/%09d/".formatted(number)) + name;
+    }
+
+    /** Returns the base of this node's recovery. A new platform stores its first base, and the first writer wins. */
     Base base(NewBase bases) throws IOException {
-        try {
-            return read();
-        } catch (FileNotFoundException e) {
-            objects.putIfAbsent(begin(), encode(bases.make(id)));
-            return read();
+        int own = recovery();
+        int latest = latestRecovery();
+        if (latest != own) {
+            throw new IOException(("the platform was recovered from its bucket after this node started, so stop this"
+                            + " node: own recovery=%d latest=%d")
+                    .formatted(own, latest));
         }
+        if (own == 0 && !objects.exists(key(0, "begin"))) {
+            objects.putIfAbsent(key(0, "begin"), encode(Begin.of(bases.make(id))));
+        }
+        return base(own);
     }
 
-    private Base read() throws IOException {
-        try (InputStream in = objects.open(begin())) {
-            return decode(in.readAllBytes());
+    /**
+     * Returns the base that a recovery has stored, or the first base for 0.
+     *
+     * @throws FileNotFoundException if there is none
+     */
+    public Base base(int number) throws IOException {
+        if (number == 0) {
+            return read(key(0, "begin"), Begin.class).toBase(id);
         }
+        Successor successor = read(key(number, "begin"), Successor.class);
+        return successor.begin().toBase(new TimelineId(successor.timeline()));
     }
 
-    static byte[] encode(Base base) throws IOException {
-        TimelineBase timeline = base.timeline();
-        String json = JSON.writeValueAsString(new Begin(
-                FORMAT,
-                base.image(),
-                timeline.systemIdentifier(),
-                timeline.segmentSize(),
-                timeline.start().value(),
-                timeline.firstWal()));
+    /**
+     * Returns the id for the timeline of a recovery. It is the same for an attempt that is repeated, which then
+     * continues the first one, and differs if the source has received more WAL since.
+     */
+    public TimelineId successorId(int number, TimelineId source, Lsn end) {
+        return derive(
+                "spg99 recovery",
+                "%s %d %s %s".formatted(id, number, source, end).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Stores a recovery, which makes it the current one.
+     *
+     * @return false, and nothing is changed, if a recovery of this number exists
+     */
+    public boolean putSuccessor(int number, Base base) throws IOException {
+        return objects.putIfAbsent(
+                key(number, "begin"),
+                encode(new Successor(FORMAT, base.timeline().timeline().value(), Begin.of(base))));
+    }
+
+    /** Returns the timelines that the system database had before this node's recovery, the newest first. */
+    List<TimelineId> formerTimelines() throws IOException {
+        List<TimelineId> former = new ArrayList<>();
+        for (int number = recovery() - 1; number >= 0; number--) {
+            former.add(base(number).timeline().timeline());
+        }
+        return former;
+    }
+
+    private static byte[] encode(Object record) throws IOException {
+        String json = JSON.writeValueAsString(record);
         return (json + "\n" + checksum(json) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    private Base decode(byte[] bytes) throws IOException {
-        String[] lines = new String(bytes, StandardCharsets.UTF_8).split("\n", -1);
+    private <T> T read(String key, Class<T> type) throws IOException {
+        String[] lines;
+        try (InputStream in = objects.open(key)) {
+            lines = new String(in.readNBytes(MOST_RECORD_BYTES), StandardCharsets.UTF_8).split("\n", -1);
+        }
         if (lines.length < 2 || !checksum(lines[0]).equals(lines[1])) {
             throw new IOException(
-                    "the system database's initial record is damaged, its checksum does not match: object=" + begin());
+                    "the system database's initial record is damaged, its checksum does not match: object=" + key);
         }
-        Begin begin = JSON.readValue(lines[0], Begin.class);
-        if (begin.format() != FORMAT) {
-            throw new IOException(
-                    "written by a newer version of SPG99: object=" + begin() + " format=" + begin.format());
+        int format = JSON.readTree(lines[0]).path("format").asInt();
+        if (format != FORMAT) {
+            throw new IOException("written by a newer version of SPG99: object=" + key + " format=" + format);
         }
-        return new Base(
-                begin.image(),
-                new TimelineBase(
-                        id, begin.systemIdentifier(), begin.segmentSize(), Lsn.of(begin.start()), begin.firstWal()));
+        return JSON.readValue(lines[0], type);
     }
 
     private static String checksum(String json) {
@@ -127,11 +217,16 @@ public final class SystemTimeline {
         return "%08x".formatted(crc.getValue());
     }
 
+    /** Returns true if Safekeepers were given the timeline of that recovery, so that it may have been written to. */
+    public boolean isCreated(int number) throws IOException {
+        return objects.exists(key(number, "created"));
+    }
+
     boolean isCreated() throws IOException {
-        return objects.exists(created());
+        return isCreated(recovery());
     }
 
     void setCreated() throws IOException {
-        objects.putIfAbsent(created(), new byte[0]);
+        objects.putIfAbsent(key(recovery(), "created"), new byte[0]);
     }
 }

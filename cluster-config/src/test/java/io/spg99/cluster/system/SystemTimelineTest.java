@@ -15,6 +15,8 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,5 +85,71 @@ class SystemTimelineTest {
                 1537ce85
                 """);
         assertEquals(7, timeline.base(this::make).timeline().systemIdentifier());
+    }
+
+    private SystemTimeline restarted() throws IOException {
+        return new SystemTimeline(new LocalObjectStore(directory), timeline.id());
+    }
+
+    private Base recover(int number) throws IOException {
+        Base base = make(timeline.successorId(number, timeline.id(), new Lsn(1 << 23)));
+        assertTrue(timeline.putSuccessor(number, base));
+        return base;
+    }
+
+    @Test
+    void givenRecoveries_whenANodeStarts_thenTheHighestIsCurrentAndNotYetCreated() throws IOException {
+        timeline.base(this::make);
+        timeline.setCreated();
+        List<TimelineId> ids = new ArrayList<>(List.of(timeline.id()));
+        for (int number = 1; number <= 10; number++) {
+            ids.addFirst(recover(number).timeline().timeline());
+        }
+
+        SystemTimeline node = restarted();
+
+        assertEquals(10, node.recovery());
+        assertEquals(ids.getFirst(), node.base(this::make).timeline().timeline());
+        assertEquals(ids.subList(1, ids.size()), node.formerTimelines());
+        assertFalse(node.isCreated());
+        node.setCreated();
+        assertTrue(restarted().isCreated());
+        assertFalse(node.isCreated(9));
+    }
+
+    @Test
+    void givenARecovery_whenItsNumberIsStoredAgain_thenTheFirstStays() throws IOException {
+        Base first = recover(1);
+
+        assertFalse(timeline.putSuccessor(1, make(timeline.id())));
+
+        assertEquals(first.timeline().timeline(), timeline.base(1).timeline().timeline());
+    }
+
+    @Test
+    void givenANodeFromBeforeARecovery_thenItKeepsItsNumberAndStartsNoSystemDatabase() throws IOException {
+        timeline.base(this::make);
+
+        recover(1);
+
+        assertEquals(0, timeline.recovery());
+        assertTrue(assertThrows(IOException.class, () -> timeline.base(this::make))
+                .getMessage()
+                .contains("recovered from its bucket after this node started"));
+    }
+
+    @Test
+    void givenARecoveryInFormatOne_thenItIsWrittenAndReadAsTheGoldenBytes() throws IOException {
+        TimelineId id = new TimelineId("ab".repeat(16));
+
+        timeline.putSuccessor(3, make(id));
+
+        assertEquals(
+                """
+                {"format":1,"timeline":"abababababababababababababababab","begin":{"format":1,\
+                "image":"pg17","systemIdentifier":1,"segmentSize":4194304,"start":4194304,"firstWal":"BAU="}}
+                a6fbc430
+                """, Files.readString(directory.resolve("system/" + timeline.id() + "/recoveries/000000003/begin")));
+        assertEquals(id, restarted().base(this::make).timeline().timeline());
     }
 }

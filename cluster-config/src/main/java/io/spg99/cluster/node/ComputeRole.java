@@ -22,15 +22,18 @@ import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
 import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
+import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.storage.history.HistoryClient;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
 import java.time.Duration;
@@ -40,6 +43,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -62,9 +67,13 @@ final class ComputeRole {
     /** How long a Pageserver may take to stop a redo worker that is working on a deleted timeline. */
     private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
 
+    private static final Duration BUCKET_RETRY = Duration.ofSeconds(2);
+
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
+    private final HistoryGate gate;
+    private final HistoryClient histories;
 
     /** There is one for the node, so that all its actors see the same {@link SystemTimeline#recovery}. */
     private final SystemTimeline systemTimeline;
@@ -72,18 +81,21 @@ final class ComputeRole {
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
 
-    private ComputeRole(NodeContext node, StorageDiscovery discovery) {
+    private ComputeRole(NodeContext node, StorageDiscovery discovery, HistoryGate gate) {
         this.node = node;
         this.discovery = discovery;
         this.storage = node.resources().storage();
+        this.gate = gate;
+        this.histories = new HistoryClient(discovery.pageservers(), node.system().scheduler());
+        node.spawn(histories.follow(), "history-directory");
         this.systemTimeline =
                 new SystemTimeline(storage.objects(), node.settings().secrets().systemTimeline());
         this.services = startServices();
     }
 
     /** Waits until the node's storage is open, and then starts the actors that run generations on this node. */
-    static ComputeRole start(NodeContext node, StorageDiscovery discovery) {
-        return new ComputeRole(node, discovery);
+    static ComputeRole start(NodeContext node, StorageDiscovery discovery, HistoryGate gate) {
+        return new ComputeRole(node, discovery, gate);
     }
 
     /** Offers this node as a host of the system database, which is a cluster singleton. */
@@ -100,12 +112,28 @@ final class ComputeRole {
                         node.resources().blocking()));
     }
 
-    /** Offers this node as a host of the tenants' Database actors. */
-    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage) {
+    /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
+    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, StartupWait wait) {
+        CompletableFuture<Integer> recovery = readRecovery();
+        wait.until(recovery, "Waiting for object storage.");
         return ShardedDatabases.host(
                 node.system(),
-                services.with(
-                        catalog.databases(), new ColdStarts(node.resources().meters()), usage));
+                services.with(catalog.databases(), new ColdStarts(node.resources().meters()), usage).with(history(recovery.join())));
+    }
+
+    private CompletableFuture<Integer> readRecovery() {
+        Executor blocking = node.resources().blocking();
+        return Blocking.run(blocking, systemTimeline::recovery).exceptionallyComposeAsync(failure -> {
+                    if (node.system().getWhenTerminated().toCompletableFuture().isDone()) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    LOG.warn("cannot read object storage, will retry: reason={}", failure.getMessage());
+                    return readRecovery();
+                }, CompletableFuture.delayedExecutor(BUCKET_RETRY.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private HistoryServices history(int recovery) {
+        return new HistoryServices(histories, recovery, gate::whyNoSeals);
     }
 
     private DatabaseServices startServices() {
@@ -136,8 +164,9 @@ final class ComputeRole {
                 node.settings().name(),
                 DatabaseTimings.from(config),
                 HandoffTimings.from(config),
-                AutoscalerSettings.from(config),
-                Clock.systemUTC());
+                AutoscalerSettings.from(config), Clock.systemUTC(),
+// The system database gets the timeline of the last recovery from its singleton.
+Optional.of(history(0)));
     }
 
     private Placement startPlacement(ComputeNode compute) {

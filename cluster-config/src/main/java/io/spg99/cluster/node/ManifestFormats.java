@@ -21,8 +21,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
  */
 final class ManifestFormats {
 
-    /** A member that reads version 2 has this cluster role. Older programs ignore it. */
-    static final String READS_VERSION_2 = "reads-manifest-2";
+    /** A member that reads version 2, compressed WAL and pins has this cluster role. Older programs ignore it. */
+    static final String READS_VERSION_2 = "reads-format-3";
 
     /** An older member that has left may only be restarting. */
     static final Duration RESTART_TIME = Duration.ofMinutes(10);

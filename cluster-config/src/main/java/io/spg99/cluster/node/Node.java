@@ -158,8 +158,9 @@ public final class Node {
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
         }
+        HistoryGate gate = new HistoryGate(ManifestFormats.of(context));
         if (settings.has(Role.PAGESERVER)) {
-            PageserverRole.start(context);
+            PageserverRole.start(context, gate);
         }
         if (settings.has(Role.COMPUTE)) {
             context.resources()
@@ -169,7 +170,7 @@ public final class Node {
                     .ifPresent(actor -> context.spawn(actor, "page-services"));
         }
         Optional<ComputeRole> compute =
-                settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery)) : Optional.empty();
+                settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery, gate)) : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
@@ -231,7 +232,7 @@ public final class Node {
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
         Metering metering = new Metering(catalog, gateway);
-        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage()))
+        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), wait))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));

@@ -2,19 +2,26 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.nodes.pageserver.CommitReader;
+import io.spg99.nodes.pageserver.HistoryService;
 import io.spg99.nodes.pageserver.Pageserver;
 import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.nodes.pageserver.RedoWorker;
+import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.ServingSnapshotMaker;
 import io.spg99.nodes.pageserver.SnapshotMaker;
+import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.nodes.pageserver.serve.CachedPageService;
 import io.spg99.nodes.pageserver.serve.PageServer;
+import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.BindException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -30,7 +37,7 @@ final class PageserverRole {
     private PageserverRole() {}
 
     /** Waits until the node's storage is open. */
-    static void start(NodeContext node) throws IOException {
+    static void start(NodeContext node, HistoryGate gate) throws IOException {
         NodeResources.Storage storage = node.resources().storage();
         Config config = node.config();
         PageserverSettings settings = PageserverSettings.defaults()
@@ -41,19 +48,18 @@ final class PageserverRole {
         Optional<PageCache> cache =
                 ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
         ImageFiles images = new ImageFiles(storage.images());
-        RedoWorker worker = RedoWorker.open(
-                storage.binaries(),
-                storage.user(),
-                images,
-                cache.isPresent() ? cache.get() : storage.objects(),
-                node.pki().internal(TlsIdentity.PAGESERVER),
-                ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native")),
-                node.settings().postgres().resolve("redo"),
-                settings,
-                Clock.systemUTC(),
-                ManifestFormats.of(node));
+        ObjectStore objects = cache.isPresent() ? cache.get() : storage.objects();
+        TlsIdentity identity = node.pki().internal(TlsIdentity.PAGESERVER);
+        Optional<ReadThroughLibrary> library = ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native"));
+        Path postgres = node.settings().postgres();
+        Clock clock = Clock.systemUTC();
+        WalUploader uploader = new WalUploader(objects, identity, gate::isOpen, node.resources().meters());
+        RedoWorker worker = RedoWorker.open(storage.binaries(), storage.user(), images, objects, identity, library, postgres.resolve("redo"), settings, clock, gate.manifests(), uploader);
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
-        node.spawn(Pageserver.create(settings, maker, Clock.systemUTC()), "pageserver");
+        node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
+        Sealer sealer = Sealer.open(storage.binaries(), storage.user(), images, objects, library, postgres.resolve("seal"), settings, clock);
+        Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
+        node.spawn(HistoryService.create(new PageserverHistory(uploader, sealer, collector, new CommitReader(objects), worker, gate)), "history");
     }
 
     private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {

@@ -125,18 +125,26 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
-    /** Databases that are, or may be, in the middle of something; in order of their ids, those after {@code afterId}. */
+    /** Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
+     * a retention was written by an earlier release, which did not archive the end of the WAL.
+     */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(SELECT + """
                     WHERE d.id > ? AND d.id IN (
                         SELECT id FROM catalog.database WHERE state NOT IN ('stopped', 'error')
                         UNION ALL
+                        SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
+                        UNION ALL
+                        SELECT id FROM catalog.database WHERE view ->> 'history_retention' IS NULL
+                        UNION ALL
                         SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
                         WHERE going.deleting)
                     ORDER BY d.id LIMIT ?""")) {
                 select.setString(1, afterId);
-                select.setInt(2, limit);
+// Times in a view are ISO 8601 in UTC, so they sort as text to the second.
+select.setString(2, clock.instant().toString());
+select.setInt(3, limit);
                 return rows(select);
             }
         });

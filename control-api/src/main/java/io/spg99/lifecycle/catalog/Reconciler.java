@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
- * then completes a creation or deletion, or notices a writer that died with its node.
+ * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
  */
 public final class Reconciler {
 

@@ -7,3 +7,7 @@ CREATE INDEX IF NOT EXISTS database_unsettled ON catalog.database (id) WHERE sta
 CREATE INDEX IF NOT EXISTS tenant_deleting ON catalog.tenant (id) WHERE deleting;
 -- A writer sends its logins in ranges of names, in the order of their bytes.
 CREATE INDEX IF NOT EXISTS login_range ON catalog.login (database_id, role COLLATE "C");
+-- Sleeping databases whose history expires, and those that an earlier release saw last.
+CREATE INDEX IF NOT EXISTS database_history_due ON catalog.database ((view ->> 'history_due_at'))
+    WHERE view ->> 'history_due_at' IS NOT NULL;
+CREATE INDEX IF NOT EXISTS database_history_unknown ON catalog.database (id) WHERE view ->> 'history_retention' IS NULL;

@@ -248,7 +248,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             ActorRef<ClusterSharding.ShardCommand> shard,
             DatabaseServices services) {
         DatabaseState known = Existing.known(
-                spec, base, generation, services.recovery(), services.clock().instant());
+                spec, base, generation, services.clock().instant());
         return create(spec.databaseId(), new JournalChoice.InMemory(UUID.randomUUID(), known), shard, services);
     }
 

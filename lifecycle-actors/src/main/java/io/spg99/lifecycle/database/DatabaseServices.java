@@ -108,6 +108,10 @@ public record DatabaseServices(
                 history);
     }
 
+    public DatabaseServices with(HistoryServices otherHistory) {
+        return new DatabaseServices(quorum, generation, pools, timelines, pageservers, catalog, coldStarts, handoffs, meter, profiles, enforced, workerId, timings, handoffTimings, autoscaler, clock, Optional.of(otherHistory));
+    }
+
     /** Returns how often the platform was recovered from its bucket. */
     int recovery() {
         return history.map(HistoryServices::recovery).orElse(0);

@@ -98,7 +98,7 @@ sealed interface DatabaseState extends LifecycleMessage {
             implements DatabaseState {
 
         /** Asleep, with a timeline that exists already. */
-        static Existing known(DatabaseSpec spec, Base base, int generation, int recovery, Instant at) {
+        static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
             return new Existing(
                     Lifecycle.STOPPED,
                     spec,
@@ -112,7 +112,7 @@ sealed interface DatabaseState extends LifecycleMessage {
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
-                    Optional.of(Timelines.INITIAL.begun(recovery, Optional.empty(), Optional.empty())));
+                    Optional.empty());
         }
 
         Measures measures() {

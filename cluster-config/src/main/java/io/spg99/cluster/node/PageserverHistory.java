@@ -1,0 +1,59 @@
+package io.spg99.cluster.node;
+
+import io.spg99.nodes.pageserver.CommitReader;
+import io.spg99.nodes.pageserver.HistoryWork;
+import io.spg99.nodes.pageserver.RedoWorker;
+import io.spg99.nodes.pageserver.Sealer;
+import io.spg99.nodes.pageserver.WalUploader;
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** The history work of this node's Pageserver. */
+record PageserverHistory(WalUploader uploader, Sealer sealer, Collector collector, CommitReader reader, RedoWorker redo, HistoryGate gate) implements HistoryWork {
+
+    @Override
+    public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
+        uploader.archive(base, history, end, sources);
+    }
+
+    /** An older member may have joined since the request was accepted. The seal then waits for it to leave. */
+    @Override
+    public Sealed seal(SealRequest request) throws IOException {
+        Optional<String> refusal = gate.whyNoSeals();
+        if (refusal.isPresent()) {
+            throw new IOException(refusal.get());
+        }
+        return sealer.seal(request);
+    }
+
+    @Override
+    public Retained collect(TimelineBase base, Instant keepFrom) throws IOException {
+        try {
+            return collector.collect(base, keepFrom);
+        } finally {
+            // The redo worker's sum of the timeline's bytes is too high now.
+            redo.forget(base.timeline());
+        }
+    }
+
+    @Override
+    public Commits commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit) throws IOException {
+        return reader.read(base, since, before, limit);
+    }
+
+    @Override
+    public void sweep() throws IOException {
+        collector.sweep();
+    }
+}

@@ -21,8 +21,6 @@ import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.safekeeper.WalArchive;
-import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
@@ -143,15 +141,8 @@ class SealerTest {
     }
 
     private static Lsn archive(Timeline timeline, QuorumReply.Prepared ended) throws IOException {
-        TimelineBase base = timeline.base;
-        WalFetch fetch = new WalFetch(base.timeline(), timelines.pageserver, "pageserver");
-        new WalArchive(timelines.objects, base.timeline(), base.segmentSize())
-                .store(
-                        base,
-                        ended.history(),
-                        ended.end(),
-                        true,
-                        (from, to, sink) -> fetch.fetch(ended.sources(), ended.history(), from, to, sink));
+        new WalUploader(timelines.objects, timelines.pageserver, () -> true)
+                .archive(timeline.base, ended.history(), ended.end(), ended.sources());
         return ended.end();
     }
 

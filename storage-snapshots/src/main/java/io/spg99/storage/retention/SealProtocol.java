@@ -113,7 +113,6 @@ public final class SealProtocol {
         } catch (IOException e) {
             throw explained(e);
         }
-        requireChild();
         return origin.get().sealed();
     }
 
@@ -241,12 +240,32 @@ public final class SealProtocol {
             return true;
         });
         // A later manifest proves that the first was published. The collector may have deleted it since.
-        if (names.stream().allMatch(name::equals)) {
+        boolean publishes = names.stream().allMatch(name::equals);
+        if (publishes) {
             Future<?> summary = start(() -> new CommitSummaries(objects, child).put(name, summary(origin), List.of()));
             snapshots.publishFirst(first);
             Blocking.await(summary);
         }
         Blocking.await(narrowed);
+        Future<List<String>> relisting = start(snapshots::names);
+        if (pins.isDeleted(child)) {
+            throw childDeleted();
+        }
+        // This attempt may have stalled after its first listing, for long enough that the collector has run.
+        if (publishes && Blocking.await(relisting).size() > 1 && isCollected(origin)) {
+            snapshots.withdraw(first);
+        }
+    }
+
+    /** Whether the first manifest's WAL or one of its objects is gone, which happens only after the manifest is. */
+    private boolean isCollected(Origin origin) throws IOException {
+        for (StoredObject object : snapshots.objectsOf(origin.first())) {
+            if (!objects.exists(object.key())) {
+                return true;
+            }
+        }
+        TimelineBase base = origin.sealed().base();
+        return new WalArchive(objects, child, base.segmentSize()).begin(base).isAfter(base.start());
     }
 
     private static CommitSummary summary(Origin origin) {
@@ -256,20 +275,16 @@ public final class SealProtocol {
                 : CommitSummary.unseen(origin.madeAt());
     }
 
-    /** The deletion may have listed the timeline's objects before this attempt stored its own. */
-    private void requireChild() throws IOException {
-        if (pins.isDeleted(child)) {
-            collector.delete(child);
-            throw childDeleted();
-        }
-    }
-
     /** Returns the refusal instead of a failure that the deletion of either timeline has caused. */
     private IOException explained(IOException failure) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             return failure;
         }
-        requireChild();
+        if (pins.isDeleted(child)) {
+            // The deletion may have listed the timeline's objects before this attempt stored its own.
+            collector.delete(child);
+            return childDeleted();
+        }
         // An origin no longer needs its source, so the next attempt can finish it.
         boolean lost = pins.isDeleted(source.timeline()) && !objects.exists(Origin.key(child));
         return lost ? sourceDeleted() : failure;

@@ -198,6 +198,12 @@ public final class SnapshotStore {
         put(copies() + name(first), encoded);
     }
 
+    /** Deletes a manifest that was published again after the collector had deleted it. */
+    public void withdraw(Manifest manifest) throws IOException {
+        objects.delete(manifests() + name(manifest));
+        objects.delete(copies() + name(manifest));
+    }
+
     private boolean publish(Manifest manifest, Optional<Manifest> before) throws IOException {
         requireObjects(manifest, before);
         byte[] encoded = ManifestCodec.encode(manifest);

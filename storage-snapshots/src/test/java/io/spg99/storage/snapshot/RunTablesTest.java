@@ -406,4 +406,29 @@ class RunTablesTest {
         assertHolds(read, model);
         assertEquals(store.objectsOf(parent), childStore.objectsOf(read));
     }
+
+    @Test
+    void givenASharedSnapshot_whenTheChildChangesIt_thenItCopiesOnlySparseLayersUnlessVersionOneIsRequired()
+            throws Exception {
+        Manifest parent = fragmented();
+        SnapshotStore child = new SnapshotStore(objects, new TimelineId("f".repeat(32)));
+        newest = parent.sharedWith(child.timeline());
+        assertEquals(store.objectsOf(parent), child.objectsOf(build(child, ManifestFormat.UNCHANGED)));
+
+        for (int block = 0; block < 48; block++) {
+            write(FIRST, block, random.nextLong());
+        }
+        Manifest compacted = build(child, ManifestFormat.UNCHANGED);
+        assertHolds(compacted, model);
+        assertEquals(
+                parent.layers().stream().skip(1).map(Layer::name).toList(),
+                compacted.layers().stream()
+                        .filter(layer -> layer.owner().isPresent())
+                        .map(Layer::name)
+                        .toList());
+
+        Manifest converted = build(child, ManifestFormat.VERSION_1);
+        assertHolds(converted, model);
+        assertEquals(1, converted.version());
+    }
 }

@@ -1,0 +1,179 @@
+package io.spg99.storage.retention;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ForwardingObjectStore;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.Layer;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Seed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What happens during a replay is what a seal must cope with, so each replay here makes something happen. */
+class SealProtocolTest {
+
+    private static final int SEGMENT = 4 << 20;
+    private static final TimelineId CHILD = new TimelineId("c".repeat(32));
+    private static final TimelineBase SOURCE =
+            new TimelineBase(new TimelineId("a".repeat(32)), 1, SEGMENT, new Lsn(SEGMENT), new byte[160]);
+    private static final SealRequest REQUEST = new SealRequest(
+            CHILD,
+            "image",
+            SOURCE,
+            new SealRequest.Cut(SOURCE.end(), Optional.empty(), Optional.empty()),
+            Lsn.ZERO,
+            SealRequest.Contents.BRANCH,
+            new TimelineOwner("id", "tenant", "name"));
+
+    private final Random random = Seed.random();
+    private ObjectStore objects;
+    private Collector collector;
+    private SnapshotStore snapshots;
+
+    @BeforeEach
+    void openStore(@TempDir Path root) throws IOException {
+        objects = new LocalObjectStore(root);
+        collector = new Collector(objects, Duration.ZERO, Clock.systemUTC(), () -> true);
+        snapshots = new SnapshotStore(objects, CHILD);
+    }
+
+    private Sealed seal(SealProtocol.Replay replay) throws IOException {
+        WalArchive archive = new WalArchive(objects, SOURCE.timeline(), SEGMENT);
+        return new SealProtocol(objects, collector, archive, Runnable::run, random, REQUEST).run(replay);
+    }
+
+    private static String layerName(long identifier) {
+        return "%012X-%016X".formatted(1, identifier);
+    }
+
+    private static Manifest manifest(long identifier, Lsn end) {
+        List<Layer> layers = List.of(new Layer(layerName(identifier), 1, 1000));
+        return new Manifest(CHILD, identifier, SEGMENT, "image", 1, end, end, 1, layers, List.of(), List.of());
+    }
+
+    /** Stores one layer, as a replay does. */
+    private Origin replayed(long identifier) throws IOException {
+        objects.putIfAbsent("timelines/" + CHILD + "/layers/" + layerName(identifier), new byte[1000]);
+        TimelineBase base = new TimelineBase(CHILD, identifier, SEGMENT, new Lsn(2L * SEGMENT), new byte[160]);
+        Sealed sealed = new Sealed("image", base, SOURCE.end(), Optional.empty(), List.of(), 1000);
+        return new Origin(sealed, SOURCE.timeline(), REQUEST.owner(), Instant.EPOCH, manifest(identifier, base.end()));
+    }
+
+    @Test
+    void givenAnotherAttemptThatWins_whenTheSlowOneEnds_thenItReturnsTheWinnerAndDeletesItsOwnLayer() throws Exception {
+        Sealed result = seal((start, wal) -> {
+            seal((otherStart, otherWal) -> replayed(7));
+            return replayed(8);
+        });
+
+        assertEquals(7, result.base().systemIdentifier());
+        assertEquals(7, snapshots.newest().orElseThrow().systemIdentifier());
+        String layers = "timelines/" + CHILD + "/layers/";
+        assertEquals(List.of(layers + layerName(7)), objects.list(layers));
+    }
+
+    @Test
+    void givenAnAttemptThatStoppedAfterItsOrigin_whenRepeated_thenTheManifestIsPublishedWithoutAReplay()
+            throws Exception {
+        Origin origin = replayed(7).putOrRead(objects);
+
+        seal((start, wal) -> fail("replayed again"));
+
+        assertEquals(Optional.of(origin.first()), snapshots.newest());
+    }
+
+    @Test
+    void givenAFirstManifestThatWasCollected_whenTheSealIsRepeated_thenItIsNotPublishedAgain() throws Exception {
+        Lsn end = seal((start, wal) -> replayed(7)).base().end();
+        Manifest later = manifest(7, end.plus(1000));
+        snapshots.publish(later);
+        objects.delete(snapshots.manifests() + snapshots.names().getFirst());
+
+        seal((start, wal) -> fail("replayed again"));
+
+        assertEquals(List.of(SnapshotStore.name(later)), snapshots.names());
+    }
+
+    @Test
+    void givenAnAttemptThatStallsBeforeItsManifest_whenThatWasCollectedMeanwhile_thenItIsWithdrawn() throws Exception {
+        Manifest later = manifest(9, new Lsn(3L * SEGMENT));
+        ObjectStore bucket = objects;
+        objects = new ForwardingObjectStore(bucket) {
+            @Override
+            public boolean putIfAbsent(String key, byte[] content) throws IOException {
+                if (key.startsWith(snapshots.manifests())) {
+                    replayed(9);
+                    snapshots.publish(later);
+                    bucket.delete("timelines/" + CHILD + "/layers/" + layerName(7));
+                }
+                return bucket.putIfAbsent(key, content);
+            }
+        };
+
+        seal((start, wal) -> replayed(7));
+
+        assertEquals(List.of(SnapshotStore.name(later)), snapshots.names());
+    }
+
+    @Test
+    void givenANewTimelineThatIsDeletedDuringTheReplay_whenTheSealEnds_thenItLeavesNoObjectAndNoPin() throws Exception {
+        SealRefusedException refusal = assertThrows(
+                SealRefusedException.class,
+                () -> seal((start, wal) -> {
+                    collector.delete(CHILD);
+                    return replayed(7);
+                }));
+
+        assertFalse(refusal.isSourceDeleted());
+        assertEquals(List.of(), objects.list("timelines/" + CHILD + "/"));
+        assertEquals(List.of(), objects.list(Pins.pins(SOURCE.timeline())));
+    }
+
+    @Test
+    void givenADeletedSource_whenSealed_thenTheRefusalSaysSo() throws Exception {
+        collector.delete(SOURCE.timeline());
+
+        assertTrue(assertThrows(SealRefusedException.class, () -> seal((start, wal) -> fail("replayed")))
+                .isSourceDeleted());
+    }
+
+    @Test
+    void givenAReplayThatFails_whenTheSealEnds_thenItIsNoRefusalAndThePinIsGone() throws Exception {
+        IOException failure = new IOException("the disk is full");
+
+        assertEquals(
+                failure,
+                assertThrows(
+                        IOException.class,
+                        () -> seal((start, wal) -> {
+                            throw failure;
+                        })));
+        assertEquals(List.of(), objects.list(Pins.pins(SOURCE.timeline())));
+    }
+}

@@ -24,6 +24,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -288,6 +289,37 @@ class SealerTest {
                 .flatMap(layer -> layer.owner().stream())
                 .toList()
                 .containsAll(List.of(parent.base.timeline(), child.base.timeline())));
+    }
+
+    @Test
+    void givenEveryKindOfIndexAndRewrite_whenBranchedBetweenThem_thenTheBranchEqualsTheSourceAtThatMoment()
+            throws Exception {
+        Timeline source = timelines.timeline();
+        source.start();
+        Workload workload = new Workload(Seed.random().nextLong());
+        Map<String, String> expected;
+        Lsn cut;
+        try (Connection connection = source.connect()) {
+            Workload.create(connection);
+            workload.change(connection, 0);
+            source.publish(worker, connection);
+            run(connection, "TRUNCATE volatile");
+            workload.change(connection, 2);
+            run(connection, "TRUNCATE volatile");
+            expected = Workload.fingerprint(connection);
+            cut = Lsn.parse(ask(connection, "SELECT pg_current_wal_insert_lsn()"));
+            workload.change(connection, 3);
+        }
+        source.kill();
+        archive(source, source.prepare());
+
+        Timeline branch = started(branch(source.base, at(cut)));
+
+        try (Connection connection = branch.connect()) {
+            assertEquals(expected, Workload.fingerprint(connection));
+            Workload.check(connection);
+        }
+        branch.kill();
     }
 
     @Test

@@ -5,16 +5,23 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.github.luben.zstd.ZstdInputStream;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
@@ -569,7 +576,12 @@ class RedoWorkerTest {
             QuorumReply.Prepared prepared = timeline.prepare();
             if (round > 0) {
                 assertTrue(prepared.end().offset(timeline.base.segmentSize()) > 0, "generations meet in a segment");
-                worker.advance(timeline.job(prepared));
+                if (round == 1) {
+                    worker.advance(timeline.job(prepared));
+                } else {
+                    advanceFromTheBucketAlone(worker, timeline.job(prepared));
+                }
+                assertArchived(timeline.job(prepared));
             }
             timeline.start(prepared);
             try (Connection connection = timeline.connect()) {
@@ -579,7 +591,7 @@ class RedoWorkerTest {
                 workload.change(connection, round);
                 before = Workload.fingerprint(connection);
                 if (round == 2) {
-                    // Only whole segments are archived.
+                    // A restore_command gets only whole segments.
                     Workload.run(connection, "SELECT pg_switch_wal()", "CHECKPOINT");
                     timeline.publish(worker, connection);
                 }
@@ -593,14 +605,42 @@ class RedoWorkerTest {
         assertEquals(before, restored(timeline, "cp '%s/%%f' '%%p'".formatted(archive(timeline))));
     }
 
-    /** A copy of the archive as PostgreSQL's user can read it. */
+    private static void advanceFromTheBucketAlone(RedoWorker worker, RedoJob job) throws IOException {
+        MeterRegistry meters = new SimpleMeterRegistry();
+        WalUploader uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true, meters);
+        assertThrows(IOException.class, () -> uploader.archive(job.base(), job.history(), job.end(), List.of()));
+        uploader.archive(job.base(), job.history(), job.end(), job.sources());
+        assertEquals(1, meters.counter("spg99.wal.archive.failures").count());
+        assertTrue(meters.counter("spg99.wal.archive.stored.bytes").count()
+                < meters.counter("spg99.wal.archive.input.bytes").count());
+
+        worker.advance(new RedoJob(job.base(), job.image(), job.history(), job.end(), List.of()));
+    }
+
+    /** The archive has the job's lineage and WAL, and supplies it when the Safekeepers do not know the timeline. */
+    private static void assertArchived(RedoJob job) throws IOException {
+        TimelineBase base = job.base();
+        WalArchive archive = new WalArchive(timelines.objects, base.timeline(), base.segmentSize());
+        assertEquals(new WalArchive.End(job.history().upTo(job.end()), job.end()), archive.end(base));
+        List<Long> sums = new ArrayList<>();
+        for (TimelineId asked : List.of(base.timeline(), new TimelineId("0".repeat(32)))) {
+            CRC32C sum = new CRC32C();
+            WalFetch fetch = new WalFetch(asked, timelines.pageserver, "test");
+            archive.fetch(fetch, job.sources(), job.history(), base.start(), job.end(), (at, wal) -> sum.update(wal));
+            sums.add(sum.getValue());
+        }
+        assertEquals(sums.getFirst(), sums.getLast());
+    }
+
+    /** A decompressed copy of the archive that PostgreSQL's user can read. */
     private static Path archive(TestTimelines.Timeline timeline) throws IOException {
         Path copy = timelines.root.resolve("archive");
         String prefix = "timelines/" + timeline.base.timeline() + "/wal/";
         Files.createDirectory(copy);
         for (String key : timelines.objects.list(prefix)) {
-            try (InputStream in = timelines.objects.open(key)) {
-                Files.copy(in, copy.resolve(key.substring(prefix.length())));
+            try (InputStream object = timelines.objects.open(key);
+                    InputStream in = key.endsWith(".zst") ? new ZstdInputStream(object) : object) {
+                Files.copy(in, copy.resolve(key.substring(prefix.length()).replace(".zst", "")));
             }
         }
         timelines.user.ownTree(copy);

@@ -31,7 +31,10 @@ public final class LoginBackoff {
     /** An IPv4 address, or the network of an IPv6 address: who has one of its 2^64 addresses has them all. */
     private record Source(long bits, boolean ipv6) {}
 
-    private record Known(Source source, String user) {}
+    /** @param database the only one for which the user has shown a password, or {@link #ANY_DATABASE} */
+    private record Known(Source source, String user, String database) {}
+
+    private static final String ANY_DATABASE = "";
 
     private record Failures(int count, long lastNanos) {}
 
@@ -63,7 +66,12 @@ public final class LoginBackoff {
     }
 
     /** Wait before the password of this user is checked. */
-    public synchronized Duration delay(@Nullable SocketAddress remote, String user) {
+    public Duration delay(@Nullable SocketAddress remote, String user) {
+        return delay(remote, user, ANY_DATABASE);
+    }
+
+    /** Returns the wait before a login of this user to this database. */
+    public synchronized Duration delay(@Nullable SocketAddress remote, String user, String database) {
         Source source = source(remote);
         Failures before = failures.get(source);
         if (before == null) {
@@ -74,7 +82,9 @@ public final class LoginBackoff {
             return Duration.ZERO;
         }
         int beyond = before.count() - settings.freeFailures();
-        if (beyond < 0 || known.get(new Known(source, user)) != null) {
+        if (beyond < 0
+                || known.get(new Known(source, user, ANY_DATABASE)) != null
+                || known.get(new Known(source, user, database)) != null) {
             return Duration.ZERO;
         }
         long nanos = settings.first().toNanos();
@@ -91,9 +101,15 @@ public final class LoginBackoff {
     }
 
     /** The password was wrong, or there is no such user. */
-    public synchronized void failed(@Nullable SocketAddress remote, String user) {
+    public void failed(@Nullable SocketAddress remote, String user) {
+        failed(remote, user, ANY_DATABASE);
+    }
+
+    /** Counts a failed login to this database. */
+    public synchronized void failed(@Nullable SocketAddress remote, String user, String database) {
         Source source = source(remote);
-        known.remove(new Known(source, user));
+        known.remove(new Known(source, user, ANY_DATABASE));
+        known.remove(new Known(source, user, database));
         long now = nanoTime.getAsLong();
         failures.merge(
                 source,
@@ -102,8 +118,13 @@ public final class LoginBackoff {
     }
 
     /** The password was right. What others failed with counts on: a user of one's own is no way around the wait. */
-    public synchronized void succeeded(@Nullable SocketAddress remote, String user) {
-        known.put(new Known(source(remote), user), true);
+    public void succeeded(@Nullable SocketAddress remote, String user) {
+        succeededOnlyFor(remote, user, ANY_DATABASE);
+    }
+
+    /** A branch's own password was right. The user's logins to other databases still wait. */
+    public synchronized void succeededOnlyFor(@Nullable SocketAddress remote, String user, String database) {
+        known.put(new Known(source(remote), user, database), true);
     }
 
     /** Whatever is not an Internet address is one source. */

@@ -5,6 +5,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,6 +21,8 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * The user name in the messages is ignored, as PostgreSQL does: the startup packet has it.
+ *
+ * <p>A branch accepts two passwords. The server sends one salt before it sees the proof, so both verifiers have the same.
  */
 public final class ScramExchange {
 
@@ -51,10 +54,12 @@ public final class ScramExchange {
     }
 
     private final ScramVerifier verifier;
+    private final Optional<ScramVerifier> alternative;
     private final byte[] endPoint;
     private final String serverNonce;
 
     private boolean bound;
+    private boolean usedAlternative;
     private String gs2Header = "";
     private String clientFirstBare = "";
     private String serverFirst = "";
@@ -65,7 +70,14 @@ public final class ScramExchange {
      * @param serverNonce printable ASCII without comma, fresh and random
      */
     public ScramExchange(ScramVerifier verifier, byte[] endPoint, String serverNonce) {
+        this(verifier, Optional.empty(), endPoint, serverNonce);
+    }
+
+    /** @param alternative of a second password that is accepted; it has the salt and iteration count of the first */
+    public ScramExchange(
+            ScramVerifier verifier, Optional<ScramVerifier> alternative, byte[] endPoint, String serverNonce) {
         this.verifier = verifier;
+        this.alternative = alternative;
         this.endPoint = endPoint.clone();
         this.serverNonce = serverNonce;
     }
@@ -118,18 +130,33 @@ public final class ScramExchange {
             throw malformed("invalid SCRAM response");
         }
         byte[] authMessage = text(clientFirstBare + "," + serverFirst + "," + matcher.group("withoutProof"));
-        byte[] signature = Sha256.hmac(verifier.storedKey(), authMessage);
-        byte[] clientKey = decode(matcher.group("proof"));
-        if (clientKey.length != Sha256.BYTES) {
+        byte[] proof = decode(matcher.group("proof"));
+        if (proof.length != Sha256.BYTES) {
             throw malformed("malformed SCRAM message");
         }
-        for (int i = 0; i < clientKey.length; i++) {
-            clientKey[i] ^= signature[i];
-        }
-        if (!MessageDigest.isEqual(Sha256.hash(clientKey), verifier.storedKey())) {
+        // Two checks are always made, so that the time does not tell whether there is a second password.
+        ScramVerifier second = alternative.orElse(verifier);
+        boolean provesFirst = proves(proof, verifier, authMessage);
+        boolean provesSecond = proves(proof, second, authMessage);
+        if (!provesFirst && !provesSecond) {
             throw new ScramException("28P01", "password authentication failed");
         }
-        return Sha256.ascii("v=" + Base64.getEncoder().encodeToString(Sha256.hmac(verifier.serverKey(), authMessage)));
+        usedAlternative = !provesFirst;
+        byte[] serverKey = (provesFirst ? verifier : second).serverKey();
+        return Sha256.ascii("v=" + Base64.getEncoder().encodeToString(Sha256.hmac(serverKey, authMessage)));
+    }
+
+    /** Returns true if {@link #last} has accepted the second password. */
+    public boolean usedAlternative() {
+        return usedAlternative;
+    }
+
+    private static boolean proves(byte[] proof, ScramVerifier verifier, byte[] authMessage) {
+        byte[] clientKey = Sha256.hmac(verifier.storedKey(), authMessage);
+        for (int i = 0; i < clientKey.length; i++) {
+            clientKey[i] ^= proof[i];
+        }
+        return MessageDigest.isEqual(Sha256.hash(clientKey), verifier.storedKey());
     }
 
     private byte[] expectedBinding() {

@@ -79,6 +79,11 @@ public final class ScramVerifier {
                 Sha256.hmac(salted, Sha256.ascii("Server Key")));
     }
 
+    /** Returns the verifier of another password with the same salt and iteration count, as {@link #of} makes it. */
+    public ScramVerifier withPassword(String password) {
+        return of(password, salt, iterations);
+    }
+
     /** PostgreSQL's form, as {@link #parse} reads it. A secret: never to be logged. */
     public String toStored() {
         Base64.Encoder base64 = Base64.getEncoder();

@@ -28,7 +28,22 @@ public interface TenantDirectory {
         return CompletableFuture.completedFuture(false);
     }
 
-    record Database(String id, PoolMode poolMode) {}
+    /**
+     * @param verifier of a branch's own password, which lets the owner log in to this database and to no other. It has
+     *     the salt and the iteration count of {@link Tenant#verifier}.
+     */
+    record Database(String id, PoolMode poolMode, Optional<String> verifier) {
+
+        /** A database without a password of its own. */
+        public Database(String id, PoolMode poolMode) {
+            this(id, poolMode, Optional.empty());
+        }
+
+        @Override
+        public String toString() {
+            return "Database[id=" + id + " poolMode=" + poolMode + "]";
+        }
+    }
 
     /**
      * @param pgUser    name of the role in PostgreSQL

@@ -129,9 +129,14 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
         tenant = found;
         ScramVerifier verifier;
+        Optional<ScramVerifier> ofBranch;
         try {
             verifier = found.map(known -> ScramVerifier.parse(known.verifier()))
                     .orElseGet(() -> gateway.mocks().of(user));
+            ofBranch = found.filter(Tenant::isOwner)
+                    .map(known -> known.databases().get(database))
+                    .flatMap(TenantDirectory.Database::verifier)
+                    .map(ScramVerifier::parse);
         } catch (IllegalArgumentException e) {
             LOG.error("session {}: tenant {} has no usable verifier", connection.id, user, e);
             connection.fatal(DIRECTORY_UNAVAILABLE);
@@ -141,6 +146,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         gateway.random().nextBytes(nonce);
         scram = new ScramExchange(
                 verifier,
+                ofBranch,
                 connection.tls.endPoint(),
                 Base64.getEncoder().withoutPadding().encodeToString(nonce));
         state = State.FIRST;
@@ -203,7 +209,7 @@ final class LoginHandler extends ByteToMessageDecoder {
             case Decoded.NeedMore<byte[]> more -> {}
             case Decoded.Malformed<byte[]> malformed -> connection.fatal(malformed.error());
             case Decoded.Message<byte[]> message -> {
-                Duration delay = gateway.backoff().delay(connection.channel.remoteAddress(), user);
+                Duration delay = gateway.backoff().delay(connection.channel.remoteAddress(), user, database);
                 if (delay.isZero()) {
                     check(ctx, exchange, message.value());
                 } else {
@@ -230,7 +236,11 @@ final class LoginHandler extends ByteToMessageDecoder {
         if (tenant.isEmpty()) {
             throw new IllegalStateException("a password fitted a mock verifier");
         }
-        gateway.backoff().succeeded(connection.channel.remoteAddress(), user);
+        if (exchange.usedAlternative()) {
+            gateway.backoff().succeededOnlyFor(connection.channel.remoteAddress(), user, database);
+        } else {
+            gateway.backoff().succeeded(connection.channel.remoteAddress(), user);
+        }
         onAuthenticated(ctx, tenant.get(), answer);
     }
 
@@ -238,7 +248,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         gateway.metrics().loginFailures.increment();
         boolean password = failure.sqlState().equals("28P01");
         if (password) {
-            gateway.backoff().failed(connection.channel.remoteAddress(), user);
+            gateway.backoff().failed(connection.channel.remoteAddress(), user, database);
         }
         connection.fatal(new SqlError(
                 failure.sqlState(),

@@ -62,6 +62,17 @@ class LoginBackoffTest {
     }
 
     @Test
+    void givenABranchsPassword_thenItEndsTheWaitOnlyForThatBranch() {
+        fail(HERE, 9);
+        backoff.succeededOnlyFor(HERE, "tenant", "preview");
+        assertEquals(Duration.ZERO, backoff.delay(HERE, "tenant", "preview"));
+        assertEquals(Duration.ofSeconds(1), backoff.delay(HERE, "tenant", "app"));
+        assertEquals(Duration.ofSeconds(1), backoff.delay(HERE, "tenant"));
+        backoff.failed(HERE, "tenant", "preview");
+        assertEquals(Duration.ofSeconds(1), backoff.delay(HERE, "tenant", "preview"));
+    }
+
+    @Test
     void givenAddressesOfOneIpv6Network_thenTheyCountTogether() {
         for (int i = 1; i <= 9; i++) {
             backoff.failed(new InetSocketAddress("2001:db8::" + i, 1), "guessed");

@@ -35,6 +35,16 @@ final class GatewayFixture {
 
     static final String PASSWORD = "s3cret-of-test";
 
+    /** The database is a branch, and this is its own password. */
+    static final String BRANCH_PASSWORD = "only-for-the-branch";
+
+    /** The tenant's other database. Nothing serves it. */
+    static final String PARENT = "parent";
+
+    private static final ScramVerifier VERIFIER = ScramVerifier.of(PASSWORD, new byte[] {1, 2, 3, 4, 5, 6, 7, 8}, 4096);
+    private static final String BRANCH_VERIFIER =
+            VERIFIER.withPassword(BRANCH_PASSWORD).toStored();
+
     volatile ActorTestKit actors = ActorTestKit.create();
     final FakeDatabases databases;
     final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -145,12 +155,14 @@ final class GatewayFixture {
     }
 
     static TenantDirectory oneTenant(PoolMode poolMode) {
-        String verifier = ScramVerifier.of(PASSWORD, new byte[] {1, 2, 3, 4, 5, 6, 7, 8}, 4096)
-                .toStored();
         TenantDirectory.Tenant tenant = new TenantDirectory.Tenant(
                 TestPostgres.USER,
-                verifier,
-                Map.of(TestPostgres.DATABASE, new TenantDirectory.Database("db-1", poolMode)));
+                VERIFIER.toStored(),
+                Map.of(
+                        TestPostgres.DATABASE,
+                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER)),
+                        PARENT,
+                        new TenantDirectory.Database("db-0", poolMode)));
         return user -> CompletableFuture.completedFuture(
                 user.equals(tenant.pgUser()) ? Optional.of(tenant) : Optional.empty());
     }

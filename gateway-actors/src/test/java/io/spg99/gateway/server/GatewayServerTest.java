@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -150,6 +151,20 @@ class GatewayServerTest {
         gateway.databases.asleep();
         assertState("3D000", () -> gateway.connect("other", gateway.properties()));
         assertEquals(List.of(), gateway.databases.told(LeaseCommand.Acquire.class));
+    }
+
+    @Test
+    void givenABranchsPassword_whenConnecting_thenItOpensOnlyTheBranchAndRevealsNoOtherNames() throws Exception {
+        // On the usual Gateway, these wrong passwords would delay the logins of other tests.
+        gateway = new GatewayFixture(postgres, "");
+        Properties ofBranch = gateway.properties();
+        ofBranch.setProperty("password", GatewayFixture.BRANCH_PASSWORD);
+        for (String other : List.of(GatewayFixture.PARENT, "missing", TenantDirectory.CONSOLE)) {
+            assertState("28P01", () -> gateway.connect(other, ofBranch));
+        }
+        try (Connection connection = gateway.connect(ofBranch)) {
+            assertTrue(connection.isValid(60));
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ public final class Catalog implements AutoCloseable {
     private final Sql sql;
     private final Tenants tenants;
     private final DatabaseRows databases;
+    private final BranchPasswords branchPasswords;
     private final ApiKeys apiKeys;
     private final EventRows events;
     private final LogRows logs;
@@ -39,7 +40,8 @@ public final class Catalog implements AutoCloseable {
         this.events = new EventRows(sql);
         this.logs = new LogRows(sql, clock);
         this.statements = new StatementRows(sql, clock);
-        this.databases = new DatabaseRows(sql, clock, logins, events, logs, statements);
+        this.branchPasswords = new BranchPasswords(sql, masterKey, secrets, logins);
+        this.databases = new DatabaseRows(sql, clock, logins, branchPasswords, events, logs, statements);
         this.apiKeys = new ApiKeys(sql, secrets, clock);
         this.search = new DatabaseSearch(sql);
         this.answers = new KeptAnswers(sql, masterKey, clock);
@@ -80,6 +82,18 @@ public final class Catalog implements AutoCloseable {
         Migrations.run(connection, version);
     }
 
+    /**
+     * Raises the catalog's version so that programs without branches refuse to start on it. Call it before a timeline
+     * is made that shares layers with another, because their garbage collector would delete those layers. It cannot be
+     * undone, and repeating it is harmless.
+     */
+    public CompletionStage<Done> refuseOlderPrograms() {
+        return sql.transaction(connection -> {
+            Migrations.refuseOlderPrograms(connection);
+            return Done.getInstance();
+        });
+    }
+
     private CompletionStage<Done> ensureAccount(Clock clock) {
         return sql.transaction(connection -> {
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.account"
@@ -98,6 +112,10 @@ public final class Catalog implements AutoCloseable {
 
     public DatabaseRows databases() {
         return databases;
+    }
+
+    public BranchPasswords branchPasswords() {
+        return branchPasswords;
     }
 
     public ApiKeys apiKeys() {

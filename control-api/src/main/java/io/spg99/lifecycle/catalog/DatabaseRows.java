@@ -32,6 +32,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     private final Sql sql;
     private final Clock clock;
     private final TenantLogins logins;
+    private final BranchPasswords passwords;
     private final EventRows events;
     private final LogRows logs;
     private final StatementRows statements;
@@ -39,7 +40,15 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     private record Projection(DatabaseView view, long sequence) {}
 
-    DatabaseRows(Sql sql, Clock clock, TenantLogins logins, EventRows events, LogRows logs, StatementRows statements) {
+    DatabaseRows(
+            Sql sql,
+            Clock clock,
+            TenantLogins logins,
+            BranchPasswords passwords,
+            EventRows events,
+            LogRows logs,
+            StatementRows statements) {
+        this.passwords = passwords;
         this.events = events;
         this.logs = logs;
         this.statements = statements;
@@ -51,7 +60,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /**
      * Enters a database that is about to be created. Fails with {@link CatalogConflict} if the name is taken or the tenant
-     * is gone or going.
+     * is gone or going. A branch gets its password, and {@link Catalog#refuseOlderPrograms} applies from then on.
      */
     public CompletionStage<Done> add(DatabaseSpec spec) {
         return sql.transaction(connection -> {
@@ -74,6 +83,10 @@ public final class DatabaseRows implements DatabaseCatalog {
                         insert.setString(5, Lifecycle.CREATING.word());
                         insert.setTimestamp(6, Timestamp.from(clock.instant()));
                         insert.executeUpdate();
+                        if (spec.from().isPresent()) {
+                            passwords.add(connection, spec);
+                            Migrations.refuseOlderPrograms(connection);
+                        }
                         UsageRows.begin(connection, spec, clock.instant());
                         return Done.getInstance();
                     } catch (SQLException e) {
@@ -89,7 +102,20 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** Oldest first. */
     public CompletionStage<Page<DatabaseRow>> list(String tenantId, Optional<Lifecycle> state, int limit, long offset) {
-        String filter = "WHERE d.tenant_id = ? AND (?::text IS NULL OR d.state = ?)";
+        return list(tenantId, state, Optional.empty(), limit, offset);
+    }
+
+    /**
+     * Oldest first.
+     *
+     * @param parent lists only the branches whose parent has this id or had this name
+     */
+    public CompletionStage<Page<DatabaseRow>> list(
+            String tenantId, Optional<Lifecycle> state, Optional<String> parent, int limit, long offset) {
+        String filter = """
+                WHERE d.tenant_id = ? AND (?::text IS NULL OR d.state = ?) AND (?::text IS NULL OR ? IN (
+                    coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
+                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))""";
         String word = state.map(Lifecycle::word).orElse(null);
         return sql.transaction(connection -> {
             try (PreparedStatement count =
@@ -100,9 +126,11 @@ public final class DatabaseRows implements DatabaseCatalog {
                     statement.setString(1, tenantId);
                     statement.setString(2, word);
                     statement.setString(3, word);
+                    statement.setString(4, parent.orElse(null));
+                    statement.setString(5, parent.orElse(null));
                 }
-                select.setInt(4, limit);
-                select.setLong(5, offset);
+                select.setInt(6, limit);
+                select.setLong(7, offset);
                 try (ResultSet total = count.executeQuery()) {
                     total.next();
                     return new Page<>(rows(select), total.getLong(1));

@@ -26,6 +26,13 @@ final class Migrations {
             "008-node.sql",
             "009-statement.sql");
 
+    /**
+     * The version of a catalog whose databases may share layers in object storage. The garbage collector of a program
+     * that knows only version 9 would delete such layers, and that program refuses this version. It has no file,
+     * because it is recorded with the first branch or restore, and not at a start.
+     */
+    private static final int SHARED_LAYERS = 10;
+
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -45,9 +52,9 @@ final class Migrations {
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 int version = version(statement);
-                if (version > FILES.size()) {
+                if (version > SHARED_LAYERS) {
                     throw new SQLException("catalog is newer than this program: found=" + version + " known="
-                            + FILES.size() + "; run the newer program");
+                            + SHARED_LAYERS + "; run the newer program");
                 }
                 for (int next = version + 1; next <= last; next++) {
                     apply(connection, next);
@@ -55,10 +62,19 @@ final class Migrations {
                 if (last == FILES.size()) {
                     statement.execute(script("indexes.sql"));
                     statement.execute(script("ended-sessions.sql"));
+                    statement.execute(script("history.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");
             }
+        }
+    }
+
+    /** Records {@link #SHARED_LAYERS} in the caller's transaction. Repeating it is harmless. */
+    static void refuseOlderPrograms(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(
+                    "INSERT INTO catalog.migration (version) VALUES (" + SHARED_LAYERS + ") ON CONFLICT DO NOTHING");
         }
     }
 

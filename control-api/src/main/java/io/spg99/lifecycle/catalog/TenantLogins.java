@@ -31,13 +31,15 @@ final class TenantLogins {
     /**
      * A tenant with all of its databases, or else a role with the one it is in. Roles of several tenants may have one name: written with
      * the tenant's, "reader.tnt_...", each is meant alone; without it, the oldest in a database of that name.
+     * A branch's own verifier is read only for the database that the login names.
      */
     private static final String SELECT = """
-            (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant
+            (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
+             LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ?
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
-            (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false
+            (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL
              FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
@@ -176,11 +178,12 @@ final class TenantLogins {
         int dot = user.lastIndexOf('.');
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(SELECT)) {
-                select.setString(1, user);
-                select.setString(2, user.substring(0, Math.max(0, dot)));
-                select.setString(3, user.substring(dot + 1));
-                select.setString(4, login.database());
-                select.setString(5, user);
+                select.setString(1, login.database());
+                select.setString(2, user);
+                select.setString(3, user.substring(0, Math.max(0, dot)));
+                select.setString(4, user.substring(dot + 1));
+                select.setString(5, login.database());
+                select.setString(6, user);
                 try (ResultSet rows = select.executeQuery()) {
                     return tenant(rows);
                 }
@@ -205,7 +208,8 @@ final class TenantLogins {
                                 rows.getString(5),
                                 Optional.ofNullable(rows.getString(6))
                                         .flatMap(PoolMode::parse)
-                                        .orElse(PoolMode.TRANSACTION)));
+                                        .orElse(PoolMode.TRANSACTION),
+                                Optional.ofNullable(rows.getString(8))));
             }
             // Somebody else's role may have a tenant's name: it comes after him, and is not meant.
         } while (rows.next() && tenant && rows.getBoolean(7));

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.gateway.login.ScramVerifier;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -137,14 +138,23 @@ public final class Tenants {
         });
     }
 
-    /** Gives a new password; the old one is void for new logins. Empty if there is no such tenant. */
+    /**
+     * Gives a new password; the old one is void for new logins. Empty if there is no such tenant.
+     *
+     * <p>The salt stays, because the verifiers of the tenant's branches share it. A new salt would add nothing to a
+     * password of 192 random bits.
+     */
     public CompletionStage<Optional<Credentials>> rotate(String tenantId) {
         String password = secrets.password();
         return sql.<Optional<Credentials>>transaction(connection -> {
+                    Optional<ScramVerifier> before = verifier(connection, tenantId);
+                    if (before.isEmpty()) {
+                        return Optional.empty();
+                    }
                     try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.tenant"
                             + " SET sealed_password = ?, verifier = ? WHERE id = ? RETURNING pg_user")) {
                         update.setBytes(1, masterKey.seal(password, tenantId));
-                        update.setString(2, Secrets.verifier(password, secrets.salt()));
+                        update.setString(2, before.get().withPassword(password).toStored());
                         update.setString(3, tenantId);
                         try (ResultSet rows = update.executeQuery()) {
                             return rows.next()
@@ -154,6 +164,17 @@ public final class Tenants {
                     }
                 })
                 .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    /** Returns empty if there is no such tenant. */
+    static Optional<ScramVerifier> verifier(Connection connection, String tenantId) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT verifier FROM catalog.tenant WHERE id = ?")) {
+            select.setString(1, tenantId);
+            try (ResultSet rows = select.executeQuery()) {
+                return rows.next() ? Optional.of(ScramVerifier.parse(rows.getString(1))) : Optional.empty();
+            }
+        }
     }
 
     /**

@@ -31,16 +31,20 @@ public final class UsageRows {
                 SELECT u.database_id, %s AS cu_hours, %s AS sent_bytes FROM catalog.usage u
                 WHERE u.hour >= ? AND u.hour < ? GROUP BY u.database_id
             ), step AS (
-                SELECT database_id, stored_bytes, hour,
+                SELECT database_id, stored_bytes, least(history_bytes, stored_bytes) AS history_bytes, hour,
                        lead(hour, 1, 'infinity') OVER (PARTITION BY database_id ORDER BY hour) AS until
                 FROM catalog.usage WHERE stored_bytes IS NOT NULL AND hour < ?
             ), stored AS (
                 SELECT database_id, sum(stored_bytes) FILTER (WHERE until = 'infinity') AS at_end,
-                       sum(stored_bytes * extract(epoch FROM least(until, ?) - greatest(hour, ?))) / 3600 AS byte_hours
+                       sum(stored_bytes * extract(epoch FROM least(until, ?) - greatest(hour, ?))) / 3600 AS byte_hours,
+                       sum(history_bytes) FILTER (WHERE until = 'infinity') AS history_at_end,
+                       sum(history_bytes * extract(epoch FROM least(until, ?) - greatest(hour, ?))) / 3600
+                           AS history_byte_hours
                 FROM step WHERE until > ? GROUP BY database_id
             )
             SELECT m.id, m.tenant, m.name, m.deleted_at, coalesce(used.cu_hours, 0), coalesce(used.sent_bytes, 0),
-                   coalesce(stored.at_end, 0), coalesce(stored.byte_hours, 0)
+                   coalesce(stored.at_end, 0), coalesce(stored.byte_hours, 0),
+                   coalesce(stored.history_at_end, 0), coalesce(stored.history_byte_hours, 0)
             FROM catalog.metered m LEFT JOIN used ON used.database_id = m.id LEFT JOIN stored ON stored.database_id = m.id
             WHERE (?::text IS NULL OR m.tenant_id = ?) AND (used.database_id IS NOT NULL OR stored.database_id IS NOT NULL)
             ORDER BY 5 DESC, 7 DESC, m.tenant, m.name, m.id""".formatted(CU_HOURS, SENT);
@@ -53,13 +57,16 @@ public final class UsageRows {
 
     /** Columns only grow by what is new: a database that sleeps, and one that does not change, add no rows. */
     private static final String NOTE_STORED = """
-            INSERT INTO catalog.usage AS old (database_id, hour, stored_bytes)
-            SELECT now.id, ?, now.bytes
-            FROM (SELECT id, coalesce((view ->> 'storage_bytes')::bigint, 0) AS bytes FROM catalog.database) now
-            WHERE now.bytes <> coalesce((SELECT u.stored_bytes FROM catalog.usage u
-                WHERE u.database_id = now.id AND u.stored_bytes IS NOT NULL ORDER BY u.hour DESC LIMIT 1), 0)
+            INSERT INTO catalog.usage AS old (database_id, hour, stored_bytes, history_bytes)
+            SELECT now.id, ?, now.bytes, now.history
+            FROM (SELECT id, coalesce((view ->> 'storage_bytes')::bigint, 0) AS bytes,
+                         coalesce((view ->> 'history_bytes')::bigint, 0) AS history FROM catalog.database) now
+            LEFT JOIN LATERAL (SELECT u.stored_bytes, u.history_bytes FROM catalog.usage u
+                WHERE u.database_id = now.id AND u.stored_bytes IS NOT NULL ORDER BY u.hour DESC LIMIT 1) noted ON true
+            WHERE (now.bytes, now.history) <> (coalesce(noted.stored_bytes, 0), coalesce(noted.history_bytes, 0))
             ORDER BY now.id
-            ON CONFLICT (database_id, hour) DO UPDATE SET stored_bytes = excluded.stored_bytes""";
+            ON CONFLICT (database_id, hour)
+                DO UPDATE SET stored_bytes = excluded.stored_bytes, history_bytes = excluded.history_bytes""";
 
     private final Sql sql;
     private final Clock clock;
@@ -176,6 +183,7 @@ public final class UsageRows {
     /**
      * @param storedBytes     at the end of the time that was asked for
      * @param storedByteHours over all of it
+     * @param historyBytes    the part of {@code storedBytes} that only the history needs
      */
     public record OfDatabase(
             String id,
@@ -185,7 +193,23 @@ public final class UsageRows {
             double cuHours,
             long egressBytes,
             long storedBytes,
-            double storedByteHours) {}
+            double storedByteHours,
+            long historyBytes,
+            double historyByteHours) {
+
+        /** The usage of a database without history. */
+        public OfDatabase(
+                String id,
+                String tenant,
+                String name,
+                Optional<Instant> deletedAt,
+                double cuHours,
+                long egressBytes,
+                long storedBytes,
+                double storedByteHours) {
+            this(id, tenant, name, deletedAt, cuHours, egressBytes, storedBytes, storedByteHours, 0, 0);
+        }
+    }
 
     public record OfTime(Instant since, double cuHours, long egressBytes) {}
 
@@ -217,7 +241,7 @@ public final class UsageRows {
         List<OfDatabase> databases = new ArrayList<>();
         try (PreparedStatement select = connection.prepareStatement(BY_DATABASE)) {
             int next = 1;
-            for (Instant time : List.of(from, to, to, to, from, from)) {
+            for (Instant time : List.of(from, to, to, to, from, to, from, from)) {
                 select.setTimestamp(next++, Timestamp.from(time));
             }
             select.setString(next++, tenantId.orElse(null));
@@ -232,7 +256,9 @@ public final class UsageRows {
                             rows.getDouble(5),
                             rows.getLong(6),
                             rows.getLong(7),
-                            rows.getDouble(8)));
+                            rows.getDouble(8),
+                            rows.getLong(9),
+                            rows.getDouble(10)));
                 }
             }
         }

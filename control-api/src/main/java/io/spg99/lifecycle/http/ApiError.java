@@ -32,6 +32,10 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of());
     }
 
+    static ApiError badRequest(String message, Map<String, ?> details) {
+        return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, details);
+    }
+
     /** @param field the part of the request that is wrong */
     static ApiError badField(String field, String message) {
         return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of("field", field));

@@ -5,6 +5,7 @@ import io.spg99.gateway.login.ApiMark;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.metrics.Meter;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,7 +31,36 @@ public record ApiServices(
         NodeAdmission admission,
         ClusterNodes nodes,
         Meter meter,
-        Optional<ApiMark> apiMark) {
+        Optional<ApiMark> apiMark,
+        Histories histories) {
+
+    /** Services that branch and restore only if {@code databases} also implements {@link Histories}. */
+    public ApiServices(
+            Catalog catalog,
+            Databases databases,
+            Secrets secrets,
+            Health health,
+            PrometheusMeterRegistry meters,
+            Supplier<String> gatewayAddress,
+            String gatewayCa,
+            NodeAdmission admission,
+            ClusterNodes nodes,
+            Meter meter,
+            Optional<ApiMark> apiMark) {
+        this(
+                catalog,
+                databases,
+                secrets,
+                health,
+                meters,
+                gatewayAddress,
+                gatewayCa,
+                admission,
+                nodes,
+                meter,
+                apiMark,
+                databases instanceof Histories own ? own : NoHistories.INSTANCE);
+    }
 
     /** Services with which the Gateway counts the egress of SQL over HTTP. */
     public ApiServices(

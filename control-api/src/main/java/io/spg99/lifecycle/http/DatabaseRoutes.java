@@ -10,18 +10,23 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -29,17 +34,23 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** Databases: create, list, describe, change, delete, start, stop, scale. */
+/** Databases: create, branch, list, describe, change, delete, start, stop, scale. */
 final class DatabaseRoutes {
 
-    private static final List<String> TUNABLE =
-            List.of("idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode");
-    private static final List<String> CHANGE =
-            Stream.of(List.of("size"), TUNABLE).flatMap(List::stream).toList();
+    private static final List<String> TUNABLE = List.of(
+            "idle_timeout",
+            "min_profile",
+            "max_profile",
+            "autoscale",
+            "pool_mode",
+            RetentionFields.HISTORY,
+            RetentionFields.EXPIRY);
+    private static final List<String> CHANGE = Stream.of(List.of("size"), TUNABLE, List.of(FromField.NAME))
+            .flatMap(List::stream)
+            .toList();
     private static final List<String> CREATE = Stream.of(
-                    List.of("name", "size"), TUNABLE, List.of("start_immediately", "initial_scale"))
+                    List.of("name", "size"), TUNABLE, List.of("start_immediately", "initial_scale", FromField.NAME))
             .flatMap(List::stream)
             .toList();
 
@@ -47,6 +58,9 @@ final class DatabaseRoutes {
     private static final List<Lifecycle> STATES = Arrays.stream(Lifecycle.values())
             .filter(state -> state != Lifecycle.ABSENT && state != Lifecycle.DELETED)
             .toList();
+
+    /** A branch that takes longer is answered in the state {@code creating}, so that the client has its DSN. */
+    private static final Duration LONGEST_BRANCH_WAIT = Duration.ofSeconds(10);
 
     record Found(Tenant tenant, DatabaseRow row) {
         String id() {
@@ -58,6 +72,9 @@ final class DatabaseRoutes {
     private final Databases databases;
     private final ApiServices services;
     private final ApiSettings settings;
+    private final DatabaseAnswers answers;
+    private final Sources sources;
+    private final CredentialRoutes credentials;
     private final KeyedSerializer changes = new KeyedSerializer();
 
     DatabaseRoutes(ApiServices services, ApiSettings settings) {
@@ -65,6 +82,9 @@ final class DatabaseRoutes {
         this.catalog = services.catalog();
         this.databases = services.databases();
         this.settings = settings;
+        this.answers = new DatabaseAnswers(catalog);
+        this.sources = new Sources(services);
+        this.credentials = new CredentialRoutes(services);
     }
 
     List<Route> routes() {
@@ -74,7 +94,7 @@ final class DatabaseRoutes {
                 Route.of(HttpMethods.POST, list, this::create)
                         .needs(Permission.CAN_CREATE_DB)
                         .body(CREATE),
-                Route.of(HttpMethods.GET, list, this::list).query("state", "limit", "offset"),
+                Route.of(HttpMethods.GET, list, this::list).query("state", "parent", "limit", "offset"),
                 Route.of(HttpMethods.GET, one, this::get),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .needs(Permission.CAN_SCALE)
@@ -109,32 +129,71 @@ final class DatabaseRoutes {
             throw ApiError.badField(
                     "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
         }
-        Tunables defaults = new Tunables(settings.idleTimeout(), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
-        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, defaults).after(Sizing.Request.of(request.body()));
-        Profile size = sized.size().orElse(Profile.L1);
-        Tunables tunables = tunables(request.body(), sized.tunables());
+        Optional<FromField> from = FromField.read(request.body());
         return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
-            DatabaseSpec spec = new DatabaseSpec(
-                    services.secrets().id(),
-                    name,
-                    tenant.id(),
-                    tenant.name(),
-                    tenant.pgUser(),
-                    size,
-                    services.secrets().id(),
-                    tunables);
-            return catalog.databases().add(spec).thenCompose(added -> createNow(spec, start));
+            if (from.isPresent()) {
+                return sources.named(tenant, from.get())
+                        .thenCompose(parent -> branch(
+                                spec(request, tenant, name, view(parent).poolMode()), parent, from.get(), start));
+            }
+            DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION);
+            return catalog.databases()
+                    .add(spec)
+                    .thenCompose(added -> createNow(spec, start)
+                            .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
+                    .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
         });
     }
 
-    private CompletionStage<HttpResponse> createNow(DatabaseSpec spec, boolean start) {
+    /** @param poolMode applies unless the request names one */
+    private DatabaseSpec spec(ApiRequest request, Tenant tenant, String name, PoolMode poolMode) {
+        JsonBody body = request.body();
+        Tunables defaults = new Tunables(settings.idleTimeout(), false, Profile.L1, Profile.L1, poolMode);
+        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, defaults).after(Sizing.Request.of(body));
+        return new DatabaseSpec(
+                services.secrets().id(),
+                name,
+                tenant.id(),
+                tenant.name(),
+                tenant.pgUser(),
+                sized.size().orElse(Profile.L1),
+                services.secrets().id(),
+                tunables(body, sized.tunables(), RetentionFields.initial(body)));
+    }
+
+    private CompletionStage<HttpResponse> branch(
+            DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start) {
+        return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
+            DatabaseSpec spec = empty.withFrom(new Copy(source, from.keepPasswords()));
+            return catalog.databases()
+                    .add(spec)
+                    .thenCompose(added -> credentials.fields(spec))
+                    .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
+                            .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)))
+                    .thenApply(
+                            response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
+        });
+    }
+
+    private CompletionStage<DatabaseReply> orStillCreating(DatabaseSpec spec, CompletionStage<DatabaseReply> created) {
+        DatabaseReply creating = new DatabaseReply.Described(fresh(spec, Lifecycle.CREATING.word(), Instant.now()));
+        long wait = Math.min(
+                LONGEST_BRANCH_WAIT.toMillis(), settings.requestTimeout().toMillis() / 2);
+        // The copy times out alone, so that a start that was asked for still follows the creation.
+        return created.toCompletableFuture()
+                .copy()
+                .orTimeout(wait, TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(failure -> HttpApi.cause(failure) instanceof TimeoutException
+                        ? CompletableFuture.completedStage(creating)
+                        : CompletableFuture.failedStage(failure));
+    }
+
+    private CompletionStage<DatabaseReply> createNow(DatabaseSpec spec, boolean start) {
         return databases
                 .create(spec)
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure)))
                 .thenCompose(reply -> start && reply instanceof DatabaseReply.Accepted
                         ? startIfThePlanAllows(spec.databaseId())
-                        : CompletableFuture.completedStage(reply))
-                .thenCompose(reply -> answer(StatusCodes.CREATED, reply));
+                        : CompletableFuture.completedStage(reply));
     }
 
     private static Throwable unfinished(DatabaseSpec spec, Throwable failure) {
@@ -146,7 +205,7 @@ final class DatabaseRoutes {
     }
 
     /** Returns {@code before} with those fields of {@code body} that {@link Sizing} does not decide. */
-    private static Tunables tunables(JsonBody body, Tunables before) {
+    private static Tunables tunables(JsonBody body, Tunables before, Retention retention) {
         return new Tunables(
                 body.idleTimeout("idle_timeout").orElse(before.idleTimeout()),
                 before.autoscale(),
@@ -154,7 +213,8 @@ final class DatabaseRoutes {
                 before.maxProfile(),
                 body.poolMode("pool_mode").orElse(before.poolMode()),
                 before.minProfileChosen(),
-                before.maxProfileChosen());
+                before.maxProfileChosen(),
+                retention);
     }
 
     private static Sizing sizing(DatabaseView view) {
@@ -168,7 +228,8 @@ final class DatabaseRoutes {
                         view.maxProfile(),
                         view.poolMode(),
                         view.minProfileChosen(),
-                        view.maxProfileChosen()));
+                        view.maxProfileChosen(),
+                        RetentionFields.of(view)));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -176,13 +237,27 @@ final class DatabaseRoutes {
         int limit = request.limit();
         long offset = request.offset();
         return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> catalog.databases().list(tenant.id(), state, limit, offset))
+                .thenCompose(tenant -> parentFilter(request, tenant)
+                        .thenCompose(parent -> catalog.databases().list(tenant.id(), state, parent, limit, offset)))
                 .thenApply(page -> {
                     List<DatabaseView> views = new ArrayList<>();
                     page.items().forEach(row -> views.add(view(row)));
                     return Responses.json(
                             StatusCodes.OK, TenantRoutes.page(new Page<>(views, page.total()), limit, offset));
                 });
+    }
+
+    /** A name means the database that has it now. If none has, it means the deleted ones that had it. */
+    private CompletionStage<Optional<String>> parentFilter(ApiRequest request, Tenant tenant) {
+        Optional<String> text = request.query("parent");
+        if (text.isEmpty()) {
+            return CompletableFuture.completedStage(text);
+        }
+        String reference = text.flatMap(FromField::reference)
+                .orElseThrow(
+                        () -> ApiError.badField("parent", "query parameter \"parent\" " + FromField.REFERENCE_RULE));
+        return sources.idOrName(tenant, FromField.within(tenant, reference, "parent"))
+                .thenApply(Optional::of);
     }
 
     static Lifecycle state(String word) {
@@ -214,34 +289,44 @@ final class DatabaseRoutes {
                                         && !found.row().deleting()
                                         && found.row().view().isEmpty()
                                 ? CompletableFuture.completedStage(Responses.json(StatusCodes.OK, view(found.row())))
-                                : answer(StatusCodes.OK, reply)));
+                                : answers.of(StatusCodes.OK, reply)));
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request) {
-        return find(request).thenCompose(found -> change(request, found));
+        if (request.body().has(FromField.NAME)) {
+            throw ApiError.badField(
+                    FromField.NAME,
+                    "a PATCH changes only settings: send \"from\" to POST …/restore to reset the database");
+        }
+        return find(request).thenCompose(found -> change(request, found, Map.of()));
     }
 
-    private CompletionStage<HttpResponse> change(ApiRequest request, Found found) {
-        return update(found.id(), StatusCodes.OK, view -> {
+    private CompletionStage<HttpResponse> change(ApiRequest request, Found found, Map<String, ?> more) {
+        return update(found.id(), StatusCodes.OK, more, view -> {
             SettingsTag.check(request, view);
             Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
-            return databases.change(found.id(), tunables(request.body(), sized.tunables()), sized.size());
+            Retention retention =
+                    RetentionFields.changed(request, sized.tunables().retention());
+            return databases.change(found.id(), tunables(request.body(), sized.tunables(), retention), sized.size());
         });
     }
 
     /** Runs the changes of one database one after the other, each on the settings that the last one left. */
     private CompletionStage<HttpResponse> update(
-            String databaseId, StatusCode good, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
+            String databaseId,
+            StatusCode good,
+            Map<String, ?> more,
+            Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
         return changes.submit(
                 databaseId,
                 () -> databases
                         .describe(databaseId)
                         .thenCompose(reply -> reply instanceof DatabaseReply.Described described
                                 ? change.apply(described.view())
-                                        .thenCompose(changed -> answer(good, changed)
+                                        .thenCompose(changed -> answers.of(good, changed, more)
                                                 .thenApply(response ->
                                                         SettingChanges.attach(response, described.view(), changed)))
-                                : answer(good, reply)));
+                                : answers.of(good, reply)));
     }
 
     /** Creates it, or gives it the settings that are named: who repeats this changes nothing the second time. */
@@ -253,8 +338,17 @@ final class DatabaseRoutes {
                         () -> catalog.databases()
                                 .find(tenant.id(), name)
                                 .thenCompose(row -> row.isPresent()
-                                        ? change(request, new Found(tenant, row.get()))
+                                        ? ensureExisting(request, new Found(tenant, row.get()))
                                         : create(request, name, false))));
+    }
+
+    /** An existing branch is not reset. Its DSN is in the answer again, because the first answer may have been lost. */
+    private CompletionStage<HttpResponse> ensureExisting(ApiRequest request, Found found) {
+        return FromField.read(request.body())
+                .map(from -> sources.requireParent(found.tenant(), view(found.row()), from)
+                        .thenCompose(same -> credentials.fields(found.row().spec()))
+                        .thenCompose(login -> change(request, found, login)))
+                .orElseGet(() -> change(request, found, Map.of()));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
@@ -269,7 +363,7 @@ final class DatabaseRoutes {
                                                 found.row().spec(),
                                                 Lifecycle.DELETING.word(),
                                                 found.row().createdAt())))
-                                : answer(StatusCodes.ACCEPTED, reply)));
+                                : answers.of(StatusCodes.ACCEPTED, reply)));
     }
 
     private CompletionStage<HttpResponse> start(ApiRequest request) {
@@ -301,7 +395,7 @@ final class DatabaseRoutes {
                 .orElseThrow(() -> ApiError.badField("profile", "field \"profile\" is missing"));
         requireActions("scaling a database");
         return find(request)
-                .thenCompose(found -> update(found.id(), StatusCodes.ACCEPTED, view -> scale(view, profile)));
+                .thenCompose(found -> update(found.id(), StatusCodes.ACCEPTED, Map.of(), view -> scale(view, profile)));
     }
 
     /** The limits that follow the size move first, so that the autoscaler does not undo the new size. */
@@ -323,7 +417,7 @@ final class DatabaseRoutes {
         requireActions(what);
         return find(request)
                 .thenCompose(found -> action.apply(found.id()))
-                .thenCompose(reply -> answer(StatusCodes.ACCEPTED, reply));
+                .thenCompose(reply -> answers.of(StatusCodes.ACCEPTED, reply));
     }
 
     private void requireActions(String what) {
@@ -341,38 +435,13 @@ final class DatabaseRoutes {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.databases()
                         .find(tenant.id(), request.path("database"))
-                        .thenApply(row -> new Found(tenant, row.orElseThrow(DatabaseRoutes::notFound))));
+                        .thenApply(row -> new Found(tenant, row.orElseThrow(DatabaseAnswers::notFound))));
     }
 
     /** The database that the path names, as the catalog knows it; fails with 404, also if the request's key does not see it. */
     static CompletionStage<DatabaseRow> findRow(Catalog catalog, ApiRequest request) {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.databases().find(tenant.id(), request.path("database")))
-                .thenApply(row -> row.orElseThrow(DatabaseRoutes::notFound));
-    }
-
-    private static ApiError notFound() {
-        return ApiError.notFound("there is no such database in this tenant: GET …/dbs lists its databases");
-    }
-
-    private static HttpResponse described(StatusCode status, DatabaseView view) {
-        return Responses.json(status, view).addHeader(RawHeader.create("ETag", SettingsTag.of(view)));
-    }
-
-    /** What was accepted is written to the catalog before the answer, so that a list asked for next shows it. */
-    private CompletionStage<HttpResponse> answer(StatusCode good, DatabaseReply reply) {
-        return switch (reply) {
-            case DatabaseReply.Accepted accepted ->
-                catalog.databases()
-                        .project(accepted.view(), accepted.sequence())
-                        .thenApply(done -> described(good, accepted.view()));
-            case DatabaseReply.Described described ->
-                CompletableFuture.completedStage(described(good, described.view()));
-            case DatabaseReply.Conflict conflict ->
-                CompletableFuture.failedStage(ApiError.conflict(conflict.message()));
-            case DatabaseReply.NotFound none -> CompletableFuture.failedStage(notFound());
-            case DatabaseReply.Unavailable later ->
-                CompletableFuture.failedStage(ApiError.unavailable(later.message()));
-        };
+                .thenApply(row -> row.orElseThrow(DatabaseAnswers::notFound));
     }
 }

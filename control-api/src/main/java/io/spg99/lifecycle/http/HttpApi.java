@@ -84,6 +84,8 @@ public final class HttpApi {
                         new TenantRoutes(services).routes(),
                         new AllDatabasesRoutes(services).routes(),
                         new DatabaseRoutes(services, settings).routes(),
+                        new CredentialRoutes(services).routes(),
+                        new HistoryRoutes(services).routes(),
                         new LogRoutes(services, streams).routes(),
                         new NodeRoutes(
                                         services.catalog().nodeTokens(),

@@ -44,6 +44,10 @@ final class JsonBody {
         if (!(root instanceof ObjectNode object)) {
             throw ApiError.badRequest("the body must be one JSON object, like {\"name\": \"demo\"}");
         }
+        return withOnly(object, known);
+    }
+
+    private static JsonBody withOnly(ObjectNode object, List<String> known) {
         object.fieldNames().forEachRemaining(field -> {
             if (!known.contains(field)) {
                 throw ApiError.badField(
@@ -114,6 +118,23 @@ final class JsonBody {
         return text(field).map(parsed(field, parser, "must be one of " + String.join(", ", known)));
     }
 
+    /** A string or a number that {@code parser} reads; {@code rule} follows the field's name in a complaint. */
+    <T> Optional<T> value(String field, Function<String, Optional<T>> parser, String rule) {
+        return node(field).map(JsonNode::asText).map(parsed(field, parser, rule));
+    }
+
+    /** An inner object. Its fields are named with their path, like {@code from.at}, in {@code known} and afterwards. */
+    Optional<JsonBody> object(String field, List<String> known, String example) {
+        return node(field).map(node -> {
+            if (!node.isObject()) {
+                throw ApiError.badField(field, "field \"" + field + "\" must be an object, like " + example);
+            }
+            ObjectNode inner = Json.MAPPER.createObjectNode();
+            node.properties().forEach(entry -> inner.set(field + "." + entry.getKey(), entry.getValue()));
+            return withOnly(inner, known);
+        });
+    }
+
     /** An array of such words; empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
         String rule = "field \"" + field + "\" must be an array with values from " + String.join(", ", known);
@@ -168,6 +189,11 @@ final class JsonBody {
         return node(field).isPresent();
     }
 
+    /** Returns true if the field is there with the value {@code null}, which the other methods treat as absent. */
+    boolean isNull(String field) {
+        return object.path(field).isNull();
+    }
+
     String name(String field) {
         String name = text(field).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" is missing"));
         if (!ObjectName.isValid(name)) {
@@ -195,9 +221,7 @@ final class JsonBody {
 
     /** A string, or a number of seconds. */
     Optional<Duration> idleTimeout(String field) {
-        return node(field)
-                .map(JsonNode::asText)
-                .map(parsed(field, IdleTimeout::parse, "is invalid: " + IdleTimeout.RULE));
+        return value(field, IdleTimeout::parse, "is invalid: " + IdleTimeout.RULE);
     }
 
     /** 0 or 1. */

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
@@ -20,6 +21,9 @@ import org.slf4j.LoggerFactory;
 final class OperationLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(OperationLog.class);
+
+    /** The attribute of a response that says what a branch or a restore was made from. */
+    static final AttributeKey<Operation.From> FROM = AttributeKey.create("source", Operation.From.class);
 
     private final EventRows events;
 
@@ -63,7 +67,8 @@ final class OperationLog {
                                 .or(() -> sent),
                 request.key().name(),
                 request.fromConsole() ? "console" : "api",
-                SettingChanges.of(response));
+                SettingChanges.of(response),
+                response.getAttribute(FROM));
         events.add(operation).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Operation.Change;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
@@ -42,8 +43,17 @@ record SettingChanges(List<Change> changes) {
                         new Change(
                                 "pool_mode",
                                 before.poolMode().word(),
-                                after.poolMode().word()))
+                                after.poolMode().word()),
+                        new Change(
+                                "history_retention",
+                                before.history().historyRetention(),
+                                after.history().historyRetention()),
+                        new Change("expires_at", expiry(before), expiry(after)))
                 .filter(change -> !change.from().equals(change.to()))
                 .toList());
+    }
+
+    private static String expiry(DatabaseView view) {
+        return view.history().expiresAt().map(Instant::toString).orElse("never");
     }
 }

@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Retention;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
 
@@ -10,14 +12,22 @@ final class SettingsTag {
     private SettingsTag() {}
 
     static String of(DatabaseView view) {
-        return "\"%08x\""
-                .formatted(Objects.hash(
-                        view.size().name(),
-                        view.idleTimeout(),
-                        view.autoscale(),
-                        view.minProfile().name(),
-                        view.maxProfile().name(),
-                        view.poolMode().word()));
+        int hash = Objects.hash(
+                view.size().name(),
+                view.idleTimeout(),
+                view.autoscale(),
+                view.minProfile().name(),
+                view.maxProfile().name(),
+                view.poolMode().word());
+        // The default leaves the tag as older nodes compute it, so that If-Match works during a rolling upgrade.
+        Retention retention = RetentionFields.of(view);
+        if (!retention.equals(Retention.DEFAULT)) {
+            hash = Objects.hash(
+                    hash,
+                    retention.formatHistory(),
+                    retention.expiresAt().map(Instant::toString).orElse(""));
+        }
+        return "\"%08x\"".formatted(hash);
     }
 
     /** @throws ApiError 412 if the settings have changed since the ETag in If-Match */

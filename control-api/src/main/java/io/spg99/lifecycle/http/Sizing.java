@@ -65,7 +65,8 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
                         max.orElse(autoscale ? highest : larger(next, lowest)),
                         tunables.poolMode(),
                         min.isPresent(),
-                        max.isPresent()));
+                        max.isPresent(),
+                        tunables.retention()));
     }
 
     /** Whether the database has size {@code next} already, or the autoscaler goes on choosing its profile. */

@@ -2,9 +2,12 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.Durations;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,7 +16,7 @@ import java.util.regex.Pattern;
 
 /**
  * Reads points in time as people and programs write them, always with the year first. A date means the start of that
- * day. A time without an offset is in UTC.
+ * day. A time without an offset or a zone is in UTC.
  */
 final class Times {
 
@@ -24,9 +27,31 @@ final class Times {
             + "(?:[T ](\\d{1,2})(:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?)"
             + "(?: ?(?:Z|UTC|GMT)| ?([-+ ])(\\d\\d(?::?\\d\\d){0,2}))?)?)?");
 
+    /** Abbreviations such as CST are not read, because they mean different zones in different countries. */
+    private static final Pattern WITH_ZONE =
+            Pattern.compile("([-/\\d]{8,10}(?:[Tt ][:.\\d]{4,18})?) ([A-Za-z]+/[-+/\\w]+)");
+
     private Times() {}
 
     static Optional<Instant> parse(String text) {
+        Matcher zoned = WITH_ZONE.matcher(text.strip());
+        return zoned.matches()
+                ? withOffset(zoned.group(1))
+                        .flatMap(asUtc -> inZone(LocalDateTime.ofInstant(asUtc, ZoneOffset.UTC), zoned.group(2)))
+                : withOffset(text);
+    }
+
+    /** Returns empty for a time that the zone skips or has twice when its clocks change. */
+    private static Optional<Instant> inZone(LocalDateTime time, String zone) {
+        return ZoneId.getAvailableZoneIds().stream()
+                .filter(zone::equalsIgnoreCase)
+                .findAny()
+                .map(name -> ZoneId.of(name).getRules().getValidOffsets(time))
+                .filter(offsets -> offsets.size() == 1)
+                .map(offsets -> time.toInstant(offsets.getFirst()));
+    }
+
+    private static Optional<Instant> withOffset(String text) {
         Matcher parts = FORM.matcher(text.strip().toUpperCase(Locale.ROOT));
         if (!parts.matches()) {
             return Optional.empty();
@@ -48,11 +73,22 @@ final class Times {
         }
     }
 
-    /** Also reads {@code now}, and a duration as so long before now. */
+    /** Also reads {@code now}, and how long ago: {@code 2h} or {@code 10 minutes ago}. */
     static Optional<Instant> parsePast(String text, Instant now) {
-        if (text.strip().equalsIgnoreCase("now")) {
+        String words = text.strip().toLowerCase(Locale.ROOT);
+        if (words.equals("now")) {
             return Optional.of(now);
         }
-        return parse(text).or(() -> Durations.parse(text).map(now::minus));
+        return parse(text).or(() -> duration(words.replaceFirst(" ago$", "")).map(now::minus));
+    }
+
+    /** Also reads how long from now: {@code 24h} or {@code in 2 days}. */
+    static Optional<Instant> parseFuture(String text, Instant now) {
+        String words = text.strip().toLowerCase(Locale.ROOT);
+        return parse(text).or(() -> duration(words.replaceFirst("^in ", "")).map(now::plus));
+    }
+
+    private static Optional<Duration> duration(String words) {
+        return Durations.parse(words.replaceFirst("^an? ", "1 "));
     }
 }

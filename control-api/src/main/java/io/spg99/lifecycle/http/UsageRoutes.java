@@ -31,6 +31,8 @@ final class UsageRoutes {
 
     private static final int DEFAULT_LIMIT = 100;
 
+    private static final long GIB = 1L << 30;
+
     private final Catalog catalog;
     private final Clock clock = Clock.systemUTC();
 
@@ -110,19 +112,23 @@ final class UsageRoutes {
     }
 
     private static Map<String, Object> sums(List<OfDatabase> databases) {
-        return figures(
-                databases.stream().mapToDouble(OfDatabase::cuHours).sum(),
-                databases.stream().mapToLong(OfDatabase::storedBytes).sum(),
-                databases.stream().mapToDouble(OfDatabase::storedByteHours).sum(),
-                databases.stream().mapToLong(OfDatabase::egressBytes).sum());
-    }
-
-    private static Map<String, Object> figures(double cuHours, long stored, double byteHours, long egress) {
         Map<String, Object> json = new LinkedHashMap<>();
-        json.put("cu_hours", cuHours);
-        json.put("storage_bytes", stored);
-        json.put("storage_gib_hours", byteHours / (1 << 30));
-        json.put("egress_bytes", egress);
+        json.put("cu_hours", databases.stream().mapToDouble(OfDatabase::cuHours).sum());
+        json.put(
+                "storage_bytes",
+                databases.stream().mapToLong(OfDatabase::storedBytes).sum());
+        json.put(
+                "storage_gib_hours",
+                databases.stream().mapToDouble(OfDatabase::storedByteHours).sum() / GIB);
+        json.put(
+                "history_bytes",
+                databases.stream().mapToLong(OfDatabase::historyBytes).sum());
+        json.put(
+                "history_gib_hours",
+                databases.stream().mapToDouble(OfDatabase::historyByteHours).sum() / GIB);
+        json.put(
+                "egress_bytes",
+                databases.stream().mapToLong(OfDatabase::egressBytes).sum());
         return json;
     }
 
@@ -132,8 +138,7 @@ final class UsageRoutes {
         json.put("name", database.name());
         json.put("id", database.id());
         json.put("deleted_at", database.deletedAt());
-        json.putAll(figures(
-                database.cuHours(), database.storedBytes(), database.storedByteHours(), database.egressBytes()));
+        json.putAll(sums(List.of(database)));
         return json;
     }
 

@@ -12,16 +12,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.storage.wal.Lsn;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.sql.Connection;
@@ -397,6 +402,92 @@ class CatalogTest {
                 SQLException.class,
                 () -> Catalog.open(settings(Duration.ZERO), new MasterKey(key, RANDOM), RANDOM, Clock.systemUTC()));
         assertTrue(String.valueOf(refused.getMessage()).contains("newer"), refused.getMessage());
+    }
+
+    private DatabaseSpec addBranch(Tenant tenant, String name) {
+        DatabaseSpec empty = spec(tenant, name);
+        StoredBase base = new StoredBase(empty.timelineId(), "image", 1, 1 << 24, Lsn.ZERO, new byte[] {1});
+        DatabaseSpec branch = empty.withFrom(
+                new Copy(new Source("id", "app", base, Lsn.ZERO, Optional.empty(), Optional.empty()), false));
+        get(catalog.databases().add(branch));
+        return branch;
+    }
+
+    /** Returns whether a Gateway would accept the password. It checks both verifiers with the salt of the first. */
+    private boolean opens(Tenant tenant, String database, String password) {
+        TenantDirectory.Tenant login =
+                get(catalog.directory().find(tenant.pgUser(), database)).orElseThrow();
+        String proven =
+                ScramVerifier.parse(login.verifier()).withPassword(password).toStored();
+        return proven.equals(login.verifier())
+                || login.databases().values().stream()
+                        .anyMatch(any -> any.verifier().equals(Optional.of(proven)));
+    }
+
+    @Test
+    void givenABranch_thenItsPasswordOpensOnlyItAlsoAfterTheTenantsIsRotated() {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        get(catalog.databases().add(spec(tenant, "app")));
+        addBranch(tenant, "sibling");
+        CompletionStage<Optional<Credentials>> meanwhile = catalog.tenants().rotate(tenant.id());
+        DatabaseSpec branch = addBranch(tenant, "preview");
+        get(meanwhile);
+        String ofTenant =
+                get(catalog.tenants().rotate(tenant.id())).orElseThrow().password();
+        String own = get(catalog.branchPasswords().find(branch)).orElseThrow().password();
+
+        assertTrue(opens(tenant, "preview", own));
+        assertTrue(opens(tenant, "preview", ofTenant));
+        for (String other : List.of("app", "sibling", "missing", "")) {
+            assertFalse(opens(tenant, other, own), other);
+        }
+
+        String rotated =
+                get(catalog.branchPasswords().rotate(branch)).orElseThrow().password();
+        assertFalse(opens(tenant, "preview", own));
+        assertTrue(opens(tenant, "preview", rotated));
+        get(catalog.databases().remove(branch.databaseId()));
+        addBranch(tenant, "preview");
+        assertFalse(opens(tenant, "preview", rotated), "a later database of the same name");
+        assertEquals(Optional.empty(), get(catalog.branchPasswords().rotate(branch)));
+
+        get(catalog.tenants().delete(tenant.id(), true))
+                .forEach(id -> get(catalog.databases().remove(id)));
+        assertEquals(Optional.empty(), get(catalog.tenants().find("demo")));
+    }
+
+    @Test
+    void givenTheFirstBranch_thenTheVersionRisesSoThatOlderProgramsRefuseTheCatalog() throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        get(catalog.databases().add(spec(tenant, "app")));
+        assertThrows(CompletionException.class, () -> addBranch(tenant, "app"));
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            assertEquals(9, Catalog.version(connection));
+            addBranch(tenant, "preview");
+            assertEquals(10, Catalog.version(connection));
+            catalog.close();
+            catalog = open();
+            get(catalog.refuseOlderPrograms());
+            assertEquals(10, Catalog.version(connection));
+        }
+    }
+
+    @Test
+    void givenARowOfAReleaseWithoutHistories_thenItHasTheDefaults() throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        DatabaseSpec spec = spec(tenant, "app");
+        get(catalog.databases().add(spec));
+        get(catalog.databases().project(view(spec, "stopped"), 1));
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            statement.execute("""
+                    UPDATE catalog.database SET spec = spec #- '{tunables,retention}', view = view - ARRAY[
+                        'parent', 'parent_id', 'branched_at', 'branched_lsn', 'history_retention', 'expires_at',
+                        'archived_at', 'archived_lsn', 'history_bytes', 'restoring', 'history_due_at']""");
+        }
+        DatabaseRow row = get(catalog.databases().find(tenant.id(), "app")).orElseThrow();
+        assertEquals(spec, row.spec());
+        assertEquals(Optional.of(view(spec, "stopped")), row.view());
     }
 
     @Test

@@ -216,7 +216,8 @@ class MeterRowsTest {
         Tenant other = get(catalog.tenants().create("other")).tenant();
         DatabaseSpec shop = database(acme, "shop");
         DatabaseSpec blog = database(other, "blog");
-        run("UPDATE catalog.database SET view = '{\"storage_bytes\": 1000}' WHERE name = 'shop'");
+        run("UPDATE catalog.database SET view = '{\"storage_bytes\": 1000, \"history_bytes\": 300}'"
+                + " WHERE name = 'shop'");
         get(catalog.metrics().tidy());
         use(shop.databaseId(), 0.25, 100);
         use(shop.databaseId(), 0.25, 100);
@@ -236,6 +237,8 @@ class MeterRowsTest {
         assertEquals(200, gone.egressBytes());
         assertEquals(0, gone.storedBytes(), "it is deleted");
         assertEquals(2000, gone.storedByteHours(), "1000 bytes for two hours");
+        assertEquals(0, gone.historyBytes());
+        assertEquals(600, gone.historyByteHours());
         assertTrue(gone.deletedAt().isPresent());
         assertEquals(List.of(new UsageRows.OfTime(START, 2.5, 200)), all.times());
 
@@ -243,6 +246,7 @@ class MeterRowsTest {
         assertEquals(1, first.databases().size());
         assertEquals(1000, first.databases().getFirst().storedBytes());
         assertEquals(1000, first.databases().getFirst().storedByteHours());
+        assertEquals(300, first.databases().getFirst().historyBytes());
         assertEquals(
                 List.of(),
                 get(catalog.usage()

@@ -3,14 +3,24 @@ package io.spg99.lifecycle.http;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.StatementsSeen;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -18,13 +28,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 
 /** Databases that change state at once; some names have a fate of their own. */
-final class FakeDatabases implements Databases {
+final class FakeDatabases implements Databases, Histories {
 
     /** A database of this name never answers. */
     static final String SILENT = "silent";
 
     /** One of this name has connections. */
     static final String BUSY = "busy";
+
+    /** The seal of a branch with this name is refused. */
+    static final String REFUSED = "refused";
+
+    /** Every history begins here, and ends now. */
+    static final Instant EARLIEST = Instant.parse("2026-01-01T00:00:00Z");
+
+    static final Lsn LATEST_LSN = Lsn.parse("0/5000000");
 
     static final RunningStatement STATEMENT = new RunningStatement(
             "7.1",
@@ -40,6 +58,9 @@ final class FakeDatabases implements Databases {
     private record Known(DatabaseSpec spec, String state) {}
 
     private final Map<String, Known> known = new ConcurrentHashMap<>();
+
+    /** What each database was last restored from, by its id. */
+    final Map<String, Copy> restored = new ConcurrentHashMap<>();
 
     private static CompletionStage<DatabaseReply> done(DatabaseReply reply) {
         return CompletableFuture.completedStage(reply);
@@ -65,7 +86,61 @@ final class FakeDatabases implements Databases {
 
     @Override
     public CompletionStage<DatabaseReply> create(DatabaseSpec spec) {
-        return to(new Known(spec, "stopped"));
+        return spec.name().equals(REFUSED)
+                ? done(new DatabaseReply.Conflict("the moment has left the history"))
+                : to(new Known(spec, "stopped"));
+    }
+
+    DatabaseSpec spec(String databaseId) {
+        return Objects.requireNonNull(known.get(databaseId)).spec();
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
+        Instant now = Instant.now();
+        if (moment.time()
+                        .filter(time -> time.isBefore(EARLIEST) || time.isAfter(now))
+                        .isPresent()
+                || moment.lsn().filter(LATEST_LSN::isBefore).isPresent()) {
+            return CompletableFuture.completedStage(
+                    new HistoryReply.Outside(EARLIEST, "0/1000000", now, LATEST_LSN.toString()));
+        }
+        DatabaseSpec spec = spec(databaseId);
+        return CompletableFuture.completedStage(new HistoryReply.Located(new Source(
+                databaseId,
+                spec.name(),
+                new StoredBase(spec.timelineId(), "image", 1, 1 << 24, Lsn.parse("0/1000000"), new byte[] {1}),
+                moment.lsn().orElse(LATEST_LSN),
+                moment.time(),
+                moment.lsn().isPresent()
+                        ? Optional.empty()
+                        : Optional.of(moment.time().orElse(now)))));
+    }
+
+    /** Lists {@code limit} commits, each at {@code before}. */
+    @Override
+    public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
+        History.Change drop = new History.Change("drop", "table", "public.sale", Optional.empty());
+        History.Commit commit =
+                new History.Commit(EARLIEST, before.orElse(LATEST_LSN).toString(), "tnt_1", List.of(drop), 0);
+        History.Restore restore = new History.Restore(
+                "restore", EARLIEST, "app", Optional.empty(), "0/2000000", Optional.empty(), List.of());
+        return CompletableFuture.completedStage(new HistoryReply.Shown(new History(
+                EARLIEST,
+                "0/1000000",
+                Instant.now(),
+                LATEST_LSN.toString(),
+                Optional.empty(),
+                "1d",
+                List.of(restore),
+                Collections.nCopies(limit, commit),
+                true)));
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
+        restored.put(databaseId, from);
+        return to(databaseId, "stopped");
     }
 
     @Override

@@ -203,7 +203,10 @@ class HttpApiTest {
             assertTrue(described.json().has(field), field);
             assertTrue(schema.has(field), () -> field + " is not in openapi.json");
         }
-        assertEquals(schema.size(), described.json().size());
+        long onlyInOtherAnswers = schema.properties().stream()
+                .filter(field -> field.getValue().path("description").asText().startsWith("Only in the answer to"))
+                .count();
+        assertEquals(schema.size() - onlyInOtherAnswers, described.json().size());
         assertEquals("2026-11-22T10:00:00Z", described.text("created_at"));
     }
 

@@ -137,11 +137,13 @@ class OpenApiTest {
                         "ChangeDatabase",
                         "ChoosePlan",
                         "Contact",
+                        "CopySource",
                         "CreateDatabase",
                         "CreateKey",
                         "CreateNodeToken",
                         "CreateTenant",
-                        "JoinNode"),
+                        "JoinNode",
+                        "RestoreDatabase"),
                 requests);
         assertFalse(DOCUMENT.findValues("additionalProperties").contains(BooleanNode.FALSE));
     }

@@ -46,6 +46,11 @@ public record DatabaseSpec(
         return new TimelineId(timelineId);
     }
 
+    public DatabaseSpec withFrom(Copy copy) {
+        return new DatabaseSpec(
+                databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.of(copy));
+    }
+
     public DatabaseSpec withSize(Profile changed) {
         return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, changed, timelineId, tunables, from);
     }

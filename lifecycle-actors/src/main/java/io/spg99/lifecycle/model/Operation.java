@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param by        name of the API key
  * @param via       {@code console} or {@code api}
  * @param changes   the settings of a database that it changed
+ * @param source    what a branch was made from, or a database was restored to
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record Operation(
@@ -27,15 +28,33 @@ public record Operation(
         Optional<String> name,
         String by,
         String via,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Change> changes) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Change> changes,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<From> source) {
 
     public static final String KIND = "operation";
 
     /** @param setting its field in the API, like {@code idle_timeout} */
     public record Change(String setting, String from, String to) {}
 
+    /** A moment of the database with this name. It has either a time or an LSN. */
+    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    public record From(String database, Optional<Instant> at, Optional<String> atLsn) {}
+
     public Operation {
         changes = List.copyOf(changes);
+    }
+
+    /** An operation that is neither a branch nor a restore. */
+    public Operation(
+            Instant at,
+            String kind,
+            String operation,
+            Optional<String> tenant,
+            Optional<String> name,
+            String by,
+            String via,
+            List<Change> changes) {
+        this(at, kind, operation, tenant, name, by, via, changes, Optional.empty());
     }
 
     /** An operation that changed no setting. */

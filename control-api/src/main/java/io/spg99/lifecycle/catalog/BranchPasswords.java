@@ -1,0 +1,86 @@
+package io.spg99.lifecycle.catalog;
+
+import io.spg99.gateway.login.ScramVerifier;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The passwords of branches. Each lets the tenant's user log in to one branch, and to nothing else.
+ *
+ * <p>SCRAM sends one salt before the client proves its password, so a branch's verifier has the salt of the tenant's.
+ * That salt never changes: see {@link Tenants#rotate}.
+ */
+public final class BranchPasswords {
+
+    private final Sql sql;
+    private final MasterKey masterKey;
+    private final Secrets secrets;
+    private final TenantLogins logins;
+
+    BranchPasswords(Sql sql, MasterKey masterKey, Secrets secrets, TenantLogins logins) {
+        this.sql = sql;
+        this.masterKey = masterKey;
+        this.secrets = secrets;
+        this.logins = logins;
+    }
+
+    /** Gives a new branch its password, in the transaction that adds its row. */
+    void add(Connection connection, DatabaseSpec branch) throws SQLException {
+        write(
+                connection,
+                branch,
+                "INSERT INTO catalog.branch_password (sealed_password, verifier, database_id) VALUES (?, ?, ?)");
+    }
+
+    /** Returns empty if the database is not a branch, or is gone. */
+    public CompletionStage<Optional<Credentials>> find(DatabaseSpec database) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement(
+                    "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?")) {
+                select.setString(1, database.databaseId());
+                try (ResultSet rows = select.executeQuery()) {
+                    return rows.next()
+                            ? Optional.of(new Credentials(
+                                    database.roleName(), masterKey.open(rows.getBytes(1), place(database))))
+                            : Optional.<Credentials>empty();
+                }
+            }
+        });
+    }
+
+    /** Replaces the password for new logins. Returns empty if the database is not a branch, or is gone. */
+    public CompletionStage<Optional<Credentials>> rotate(DatabaseSpec database) {
+        return sql.transaction(connection -> write(
+                        connection,
+                        database,
+                        "UPDATE catalog.branch_password SET sealed_password = ?, verifier = ? WHERE database_id = ?"))
+                .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    /** Makes a password and stores it with {@code command}. Returns empty if that has changed no row. */
+    private Optional<Credentials> write(Connection connection, DatabaseSpec branch, String command)
+            throws SQLException {
+        Optional<ScramVerifier> ofTenant = Tenants.verifier(connection, branch.tenantId());
+        if (ofTenant.isEmpty()) {
+            return Optional.empty();
+        }
+        String password = secrets.password();
+        try (PreparedStatement write = connection.prepareStatement(command)) {
+            write.setBytes(1, masterKey.seal(password, place(branch)));
+            write.setString(2, ofTenant.get().withPassword(password).toStored());
+            write.setString(3, branch.databaseId());
+            return write.executeUpdate() == 0
+                    ? Optional.empty()
+                    : Optional.of(new Credentials(branch.roleName(), password));
+        }
+    }
+
+    private static String place(DatabaseSpec branch) {
+        return "branch/" + branch.databaseId();
+    }
+}

@@ -1,0 +1,74 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Credentials;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.model.ConnectionLines;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** The credentials of one database: a branch's own, and otherwise the tenant's. */
+final class CredentialRoutes {
+
+    private final Catalog catalog;
+    private final Supplier<String> gatewayAddress;
+
+    CredentialRoutes(ApiServices services) {
+        this.catalog = services.catalog();
+        this.gatewayAddress = services.gatewayAddress();
+    }
+
+    List<Route> routes() {
+        String path = "/v2/tenants/{tenant}/dbs/{database}/credentials";
+        return List.of(
+                Route.of(HttpMethods.GET, path, this::get).needs(Permission.CAN_CREATE_DB),
+                Route.of(HttpMethods.POST, path + "/rotate", this::rotate).needs(Permission.CAN_CREATE_DB));
+    }
+
+    /** Returns the fields with which a client connects to the database. They contain its password. */
+    CompletionStage<Map<String, Object>> fields(DatabaseSpec database) {
+        CompletionStage<Optional<Credentials>> found = database.from().isPresent()
+                ? catalog.branchPasswords().find(database)
+                : catalog.tenants().credentials(database.tenantId());
+        return found.thenApply(credentials -> json(database, credentials.orElseThrow(DatabaseAnswers::notFound)));
+    }
+
+    private CompletionStage<HttpResponse> get(ApiRequest request) {
+        return DatabaseRoutes.findRow(catalog, request)
+                .thenCompose(row -> fields(row.spec()))
+                .thenApply(json -> Responses.json(StatusCodes.OK, json));
+    }
+
+    private CompletionStage<HttpResponse> rotate(ApiRequest request) {
+        return DatabaseRoutes.findRow(catalog, request).thenCompose(row -> {
+            DatabaseSpec database = row.spec();
+            if (database.from().isEmpty()) {
+                throw ApiError.conflict("\"" + database.name() + "\" is not a branch, so it has the tenant's password:"
+                        + " rotate that with POST /v2/tenants/" + database.tenant() + "/credentials/rotate");
+            }
+            return catalog.branchPasswords()
+                    .rotate(database)
+                    .thenApply(found -> Responses.json(
+                            StatusCodes.OK, json(database, found.orElseThrow(DatabaseAnswers::notFound))));
+        });
+    }
+
+    private Map<String, Object> json(DatabaseSpec database, Credentials credentials) {
+        ConnectionLines lines = new ConnectionLines(
+                gatewayAddress.get(), credentials.pgUser(), credentials.password(), Optional.empty());
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("pg_user", credentials.pgUser());
+        json.put("pg_password", credentials.password());
+        json.put("dsn", lines.dsn(database.name()));
+        json.put("connect", lines.of(database.name()));
+        return json;
+    }
+}

@@ -1,0 +1,58 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCode;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+
+/** Turns the reply of a Database actor into a response. */
+final class DatabaseAnswers {
+
+    private final Catalog catalog;
+
+    DatabaseAnswers(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    static ApiError notFound() {
+        return ApiError.notFound("there is no such database in this tenant: GET …/dbs lists its databases");
+    }
+
+    CompletionStage<HttpResponse> of(StatusCode good, DatabaseReply reply) {
+        return of(good, reply, Map.of());
+    }
+
+    /**
+     * What was accepted is written to the catalog before the answer, so that a list asked for next shows it.
+     *
+     * @param more fields to add to those of the database
+     */
+    CompletionStage<HttpResponse> of(StatusCode good, DatabaseReply reply, Map<String, ?> more) {
+        return switch (reply) {
+            case DatabaseReply.Accepted accepted ->
+                catalog.databases()
+                        .project(accepted.view(), accepted.sequence())
+                        .thenApply(done -> described(good, accepted.view(), more));
+            case DatabaseReply.Described described ->
+                CompletableFuture.completedStage(described(good, described.view(), more));
+            case DatabaseReply.Conflict conflict ->
+                CompletableFuture.failedStage(ApiError.conflict(conflict.message()));
+            case DatabaseReply.NotFound none -> CompletableFuture.failedStage(notFound());
+            case DatabaseReply.Unavailable later ->
+                CompletableFuture.failedStage(ApiError.unavailable(later.message()));
+        };
+    }
+
+    private static HttpResponse described(StatusCode status, DatabaseView view, Map<String, ?> more) {
+        ObjectNode json = Json.MAPPER.valueToTree(view);
+        more.forEach(json::putPOJO);
+        return Responses.json(status, json).addHeader(RawHeader.create("ETag", SettingsTag.of(view)));
+    }
+}

@@ -1,0 +1,99 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.http.DatabaseRoutes.Found;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Operation;
+import io.spg99.storage.wal.Lsn;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Shows a database's history, restores it to a moment of that history, or resets it from another database. */
+final class HistoryRoutes {
+
+    private static final String AT = "at";
+
+    private final Catalog catalog;
+    private final Histories histories;
+    private final Sources sources;
+    private final DatabaseAnswers answers;
+
+    HistoryRoutes(ApiServices services) {
+        this.catalog = services.catalog();
+        this.histories = services.histories();
+        this.sources = new Sources(services);
+        this.answers = new DatabaseAnswers(catalog);
+    }
+
+    List<Route> routes() {
+        String one = "/v2/tenants/{tenant}/dbs/{database}";
+        return List.of(
+                Route.of(HttpMethods.GET, one + "/history", this::show).query("limit", "before"),
+                Route.of(HttpMethods.POST, one + "/restore", this::restore)
+                        .needs(Permission.CAN_DELETE)
+                        .body(List.of(AT, FromField.NAME)));
+    }
+
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        int limit = request.limit();
+        Optional<Lsn> before = request.query("before")
+                .map(text -> Moments.lsn(text)
+                        .orElseThrow(() -> ApiError.badField(
+                                "before",
+                                "query parameter \"before\" must be an LSN like 0/16B3748:"
+                                        + " use the before_lsn of the last commit that you have")));
+        return DatabaseRoutes.findRow(catalog, request)
+                .thenCompose(row -> histories
+                        .show(row.spec().databaseId(), before, limit)
+                        .thenApply(reply -> {
+                            if (reply instanceof HistoryReply.Shown shown) {
+                                return Responses.json(StatusCodes.OK, shown.history());
+                            }
+                            throw Sources.refusal(row, reply);
+                        }));
+    }
+
+    private CompletionStage<HttpResponse> restore(ApiRequest request) {
+        Optional<Moment> at = FromField.moment(request.body(), AT);
+        Optional<FromField> from = FromField.read(request.body());
+        if (at.isPresent() == from.isPresent()) {
+            throw ApiError.badField(
+                    AT,
+                    "send either \"at\" to restore the database to a moment of its own history,"
+                            + " or \"from\" (which can contain \"at\") to reset it from its parent or another database");
+        }
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> from.isPresent()
+                        ? reset(found, from.get())
+                        : replace(found, found.row(), at.orElseThrow(), AT, true));
+    }
+
+    private CompletionStage<HttpResponse> reset(Found found, FromField from) {
+        CompletionStage<DatabaseRow> source = from.database().isPresent()
+                ? sources.named(found.tenant(), from)
+                : sources.parentOf(found.tenant(), DatabaseRoutes.view(found.row()));
+        return source.thenCompose(row -> replace(found, row, from.moment(), FromField.AT, from.keepPasswords()));
+    }
+
+    private CompletionStage<HttpResponse> replace(
+            Found target, DatabaseRow from, Moment moment, String field, boolean keepPasswords) {
+        return sources.locate(from, moment, field).thenCompose(source -> {
+            Operation.From shown = Sources.shown(source, moment);
+            return catalog.refuseOlderPrograms()
+                    .thenCompose(done -> histories.restore(target.id(), new Copy(source, keepPasswords)))
+                    .thenCompose(reply ->
+                            answers.of(StatusCodes.ACCEPTED, reply, Map.of(AT, shown.at(), "at_lsn", shown.atLsn())))
+                    .thenApply(response -> response.addAttribute(OperationLog.FROM, shown));
+        });
+    }
+}

@@ -1,0 +1,34 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/** Reads the moment of a branch or a restore. */
+final class Moments {
+
+    static final String RULE = "must be a time like 2026-12-26 14:05 (UTC) or 2026-12-26T14:05:00+01:00,"
+            + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, or \"now\"";
+
+    private Moments() {}
+
+    /** A text like {@code 2026/12} is an LSN, and not a month. Times keep microseconds, as commit times do. */
+    static Optional<Moment> parse(String text, Instant now) {
+        if (text.strip().equalsIgnoreCase("now")) {
+            return Optional.of(Moment.NOW);
+        }
+        return lsn(text)
+                .map(Moment::at)
+                .or(() -> Times.parsePast(text, now).map(time -> Moment.at(time.truncatedTo(ChronoUnit.MICROS))));
+    }
+
+    static Optional<Lsn> lsn(String text) {
+        try {
+            return Optional.of(Lsn.parse(text.strip()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

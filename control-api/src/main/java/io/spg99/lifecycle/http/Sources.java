@@ -1,0 +1,139 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Finds the database and the moment that a branch or a restore is made from. */
+final class Sources {
+
+    private final Catalog catalog;
+    private final Histories histories;
+
+    Sources(ApiServices services) {
+        this.catalog = services.catalog();
+        this.histories = services.histories();
+    }
+
+    /** Returns the database that {@code from} names. */
+    CompletionStage<DatabaseRow> named(Tenant tenant, FromField from) {
+        String name = from.databaseIn(tenant);
+        return catalog.databases()
+                .find(tenant.id(), name)
+                .thenApply(row -> row.orElseThrow(() -> ApiError.notFound("the database \"" + name
+                        + "\" that \"from\" names does not exist in this tenant: GET …/dbs lists its databases")));
+    }
+
+    /** Returns the parent of a branch. A later database with the parent's name is not the parent. */
+    CompletionStage<DatabaseRow> parentOf(Tenant tenant, DatabaseView branch) {
+        HistoryView history = branch.history();
+        String advice = ": name the database to copy in \"" + FromField.DATABASE + "\"";
+        String id = history.parentId()
+                .orElseThrow(() ->
+                        ApiError.conflict("\"" + branch.name() + "\" is not a branch, so it has no parent" + advice));
+        return catalog.databases()
+                .find(tenant.id(), id)
+                .thenApply(row -> row.filter(found -> found.spec().databaseId().equals(id))
+                        .orElseThrow(() -> ApiError.conflict("the parent \""
+                                + history.parent().orElse(id) + "\" of this branch was deleted" + advice)));
+    }
+
+    /** Returns the id of the database with this name or id. If there is none, it returns the name. */
+    CompletionStage<String> idOrName(Tenant tenant, String nameOrId) {
+        return catalog.databases()
+                .find(tenant.id(), nameOrId)
+                .thenApply(row -> row.map(found -> found.spec().databaseId()).orElse(nameOrId));
+    }
+
+    /** Fails with a conflict unless {@code from} names the parent of {@code existing}, which may have been deleted. */
+    CompletionStage<Void> requireParent(Tenant tenant, DatabaseView existing, FromField from) {
+        HistoryView history = existing.history();
+        return idOrName(tenant, from.databaseIn(tenant)).thenApply(Optional::of).thenAccept(wanted -> {
+            if (!wanted.equals(history.parentId()) && !wanted.equals(history.parent())) {
+                throw ApiError.conflict("\"" + existing.name() + "\" already exists, and is "
+                        + history.parent()
+                                .map(parent -> "a branch of another database (\"" + parent + "\")")
+                                .orElse("not a branch")
+                        + ": choose another name, or delete it first");
+            }
+        });
+    }
+
+    /** @param field the field of the request that has the moment */
+    CompletionStage<Source> locate(DatabaseRow database, Moment moment, String field) {
+        return histories.locate(database.spec().databaseId(), moment).thenCompose(reply -> switch (reply) {
+            case HistoryReply.Located located -> CompletableFuture.completedStage(located.source());
+            case HistoryReply.Outside window ->
+                CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
+            default -> CompletableFuture.failedStage(refusal(database, reply));
+        });
+    }
+
+    /** Returns the error for a reply that lacks what was asked for. */
+    static RuntimeException refusal(DatabaseRow database, HistoryReply reply) {
+        String name = database.spec().name();
+        return switch (reply) {
+            case HistoryReply.Conflict conflict -> ApiError.conflict(conflict.message());
+            case HistoryReply.Unavailable later -> ApiError.unavailable(later.message());
+            case HistoryReply.NotFound none ->
+                database.view().isEmpty() && !database.deleting()
+                        ? ApiError.unavailable("\"" + name + "\" is still being created: try again in a moment")
+                        : ApiError.notFound("the database \"" + name + "\" was deleted: GET …/dbs lists the others");
+            default ->
+                new IllegalStateException("unexpected reply about a history: reply="
+                        + reply.getClass().getSimpleName());
+        };
+    }
+
+    /** Returns the moment as answers and the event log show it. */
+    static Operation.From shown(Source source, Moment moment) {
+        return new Operation.From(
+                source.databaseName(), source.at(), moment.lsn().map(Lsn::toString));
+    }
+
+    private static ApiError outside(DatabaseView database, Moment moment, String field, HistoryReply.Outside window) {
+        String asked = moment.time()
+                .map(Instant::toString)
+                .or(() -> moment.lsn().map(lsn -> "LSN " + lsn))
+                .orElse("now");
+        return ApiError.badRequest(
+                "%s is outside the history of \"%s\", which reaches from %s (LSN %s) to %s (LSN %s): %s"
+                        .formatted(
+                                asked,
+                                database.name(),
+                                window.earliest(),
+                                window.earliestLsn(),
+                                window.latest(),
+                                window.latestLsn(),
+                                advice(database, moment)),
+                Map.of(
+                        "field", field,
+                        "earliest", window.earliest(),
+                        "latest", window.latest(),
+                        "earliest_lsn", window.earliestLsn(),
+                        "latest_lsn", window.latestLsn()));
+    }
+
+    private static String advice(DatabaseView database, Moment moment) {
+        if (moment.time().filter(Instant.now()::isBefore).isPresent()) {
+            return "that time is in the future; add your zone if it is not in UTC, or use \"now\"";
+        }
+        if (RetentionFields.of(database).history().isZero()) {
+            return "its history_retention is 0; use \"now\", and raise history_retention to keep a history from now on";
+        }
+        return "choose a moment in that window";
+    }
+}

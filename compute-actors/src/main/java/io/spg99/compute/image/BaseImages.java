@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.file.Prepared;
@@ -13,6 +14,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.thread.Lull;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -54,13 +56,13 @@ import org.slf4j.LoggerFactory;
 public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** PostgreSQL's superuser; local connections only. */
-    public static final String SUPERUSER = "spg99_agent";
+    public static final String SUPERUSER = AgentSession.SUPERUSER;
 
     /** The name of the user's database before its first start. */
     public static final String USER_DATABASE = "spg99_user";
 
     /** The superuser's own database. No user's database can have this name. */
-    public static final String AGENT_DATABASE = "spg99-agent";
+    public static final String AGENT_DATABASE = AgentSession.DATABASE;
 
     /**
      * The file in PGDATA through which the agent informs the extension spg99. An image has an empty one, so that no
@@ -181,6 +183,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
             @Override
             public void begin(Path pgdata) throws IOException {
+                DataDirectory.requireBeginningWith(files(image), base);
                 materialize(image, base, pgdata);
             }
 
@@ -194,10 +197,13 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return Optional.empty();
     }
 
-    /** Turns {@code pgdata}, a {@linkplain #layOut fresh copy} of the image, into the start of the timeline. Blocks. */
+    /**
+     * Gives {@code pgdata}, a {@linkplain #layOut fresh copy} of the image, the timeline's identity. That is the start
+     * of the timeline, unless a seal has made it: such a timeline needs a snapshot on top. Blocks.
+     */
     public void materialize(String image, TimelineBase base, Path pgdata) throws IOException {
         Cached cached = load(image);
-        if (!cached.info().start().equals(base.start()) || cached.info().segmentSize() != base.segmentSize()) {
+        if (base.start().isBefore(cached.info().start()) || cached.info().segmentSize() != base.segmentSize()) {
             throw new IOException("timeline does not begin with this image: timeline=" + base.timeline() + " image="
                     + image + " expected=" + cached.info().start() + " actual=" + base.start());
         }

@@ -31,6 +31,7 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
 import java.time.Duration;
@@ -123,7 +124,12 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
-                        storage.objects(),
+                        // The Pageservers' sweeps finish a deletion that concerns a parent or a child.
+                        new Collector(
+                                storage.objects(),
+                                config.getDuration("spg99.pageserver.retention"),
+                                Clock.systemUTC(),
+                                () -> false),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),

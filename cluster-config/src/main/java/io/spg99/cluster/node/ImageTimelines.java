@@ -3,7 +3,7 @@ package io.spg99.cluster.node;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.lifecycle.database.TimelineStore;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.util.concurrent.CompletionStage;
@@ -15,18 +15,18 @@ import org.apache.pekko.Done;
 final class ImageTimelines implements TimelineStore {
 
     private final BaseImages images;
-    private final ObjectStore objects;
+    private final Collector collector;
     private final Function<TimelineId, CompletionStage<?>> forget;
     private final Executor blocking;
 
     /** @param forget makes the Pageserver write nothing more for a timeline */
     ImageTimelines(
             BaseImages images,
-            ObjectStore objects,
+            Collector collector,
             Function<TimelineId, CompletionStage<?>> forget,
             Executor blocking) {
         this.images = images;
-        this.objects = objects;
+        this.collector = collector;
         this.forget = forget;
         this.blocking = blocking;
     }
@@ -40,7 +40,7 @@ final class ImageTimelines implements TimelineStore {
     public CompletionStage<Done> delete(TimelineId timeline) {
         return forget.apply(timeline)
                 .thenCompose(forgotten -> Blocking.run(blocking, () -> {
-                    objects.deleteAll("timelines/" + timeline + "/");
+                    collector.delete(timeline);
                     return Done.getInstance();
                 }));
     }

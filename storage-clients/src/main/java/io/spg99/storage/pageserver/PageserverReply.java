@@ -3,6 +3,7 @@ package io.spg99.storage.pageserver;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import java.util.Optional;
 
 /** What a Pageserver answers; see {@link PageserverCommand}. */
 public sealed interface PageserverReply extends StorageMessage {
@@ -14,8 +15,15 @@ public sealed interface PageserverReply extends StorageMessage {
      *
      * @param horizon     start of the first WAL segment that a start on it needs; everything before that is archived
      * @param storedBytes what object storage holds of the timeline, archived WAL included
+     * @param liveBytes   the part of that which the snapshot's layers take; older nodes do not send it
      */
-    record Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes) implements PageserverReply {}
+    record Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes, Optional<Long> liveBytes)
+            implements PageserverReply {
+
+        public Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes) {
+            this(timeline, end, horizon, storedBytes, Optional.empty());
+        }
+    }
 
     record Forgotten(TimelineId timeline) implements PageserverReply {}
 }

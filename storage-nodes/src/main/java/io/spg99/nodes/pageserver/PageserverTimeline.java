@@ -285,14 +285,14 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (forgetting.isPresent()) {
             return forget();
         }
-        done.result().newest().ifPresent(newest -> tell(newest, done.result().storedBytes()));
+        done.result().newest().ifPresent(newest -> tell(newest, done.result()));
         plan(false);
         return this;
     }
 
-    private void tell(Manifest newest, long storedBytes) {
-        PageserverReply.Snapshot next =
-                new PageserverReply.Snapshot(timeline, newest.end(), newest.walStart(), storedBytes);
+    private void tell(Manifest newest, SnapshotMaker.Result result) {
+        PageserverReply.Snapshot next = new PageserverReply.Snapshot(
+                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes());
         boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
                 .isPresent();
         if (!old) {

@@ -40,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,8 @@ public final class RedoWorker implements SnapshotMaker {
     private final Clock clock;
     private final Supplier<ManifestFormat> format;
     private final WalUploader uploader;
+    private final BooleanSupplier mayDelete;
+    private final SnapshotRetention retention;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
     private final StoredBytes storedBytes = new StoredBytes();
@@ -81,7 +84,8 @@ public final class RedoWorker implements SnapshotMaker {
      * @param identity  for Safekeepers, which let it read what two of them have
      * @param library   empty where it was not built: each run brings all files of the snapshot before then
      * @param format    asked for each snapshot
-     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice
+     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice.
+     *                  While it says that a node of an older version may be in the cluster, nothing is deleted
      */
     public static RedoWorker open(
             PostgresBinaries binaries,
@@ -97,7 +101,7 @@ public final class RedoWorker implements SnapshotMaker {
             WalUploader uploader)
             throws IOException {
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt);
     }
 
     /** A worker that archives raw segments, which every release reads. */
@@ -114,7 +118,8 @@ public final class RedoWorker implements SnapshotMaker {
             Supplier<ManifestFormat> format)
             throws IOException {
         WalUploader uploader = new WalUploader(objects, identity, () -> false);
-        return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
+        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true);
     }
 
     /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
@@ -149,7 +154,8 @@ public final class RedoWorker implements SnapshotMaker {
             TlsIdentity identity,
             Clock clock,
             Supplier<ManifestFormat> format,
-            WalUploader uploader) {
+            WalUploader uploader,
+            BooleanSupplier mayDelete) {
         this.replayer = replayer;
         this.images = replayer.images();
         this.objects = objects;
@@ -159,6 +165,8 @@ public final class RedoWorker implements SnapshotMaker {
         this.clock = clock;
         this.format = format;
         this.uploader = uploader;
+        this.mayDelete = mayDelete;
+        this.retention = new SnapshotRetention(settings.retention(), SnapshotRetention.PARALLEL);
     }
 
     @Override
@@ -171,7 +179,9 @@ public final class RedoWorker implements SnapshotMaker {
             Advanced advanced = from.isBefore(job.end()) ? advance(job, store, known) : new Advanced(known, 0);
             long added = advanced.archivedBytes() + store.addedBytes();
             return new Result(
-                    advanced.newest(), storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added));
+                    advanced.newest(),
+                    storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added),
+                    advanced.newest().map(store::objectsOf).map(store::liveBytes));
         } catch (IOException | RuntimeException e) {
             // It is not known what the run has stored.
             storedBytes.forget(timeline);
@@ -259,10 +269,12 @@ public final class RedoWorker implements SnapshotMaker {
 
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
+        if (!mayDelete.getAsBoolean()) {
+            return true;
+        }
         SnapshotStore store = new SnapshotStore(objects, timeline);
         try {
-            SnapshotRetention.Collected collected =
-                    SnapshotRetention.collect(store, clock.millis(), settings.retention());
+            SnapshotRetention.Collected collected = retention.thin(store, clock.millis());
             if (!collected.deleted().isEmpty()) {
                 LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
             }
@@ -270,6 +282,11 @@ public final class RedoWorker implements SnapshotMaker {
         } finally {
             storedBytes.forget(timeline);
         }
+    }
+
+    /** Makes the next snapshot count the timeline's objects again, because somebody else has deleted some. */
+    public void forgetStoredBytes(TimelineId timeline) {
+        storedBytes.forget(timeline);
     }
 
     @Override

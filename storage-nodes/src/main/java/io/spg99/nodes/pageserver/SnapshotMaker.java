@@ -13,14 +13,20 @@ public interface SnapshotMaker {
      *
      * @param newest      may be an older one if no checkpoint followed it; empty if there is none at all
      * @param storedBytes what object storage holds of the timeline, archived WAL included
+     * @param liveBytes   the part of that which the newest snapshot's layers take
      */
-    record Result(Optional<Manifest> newest, long storedBytes) {}
+    record Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes) {
+
+        public Result(Optional<Manifest> newest, long storedBytes) {
+            this(newest, storedBytes, Optional.empty());
+        }
+    }
 
     /** Makes a snapshot at the newest checkpoint of the writers up to {@code job.end()}, and archives their WAL on the way. */
     Result advance(RedoJob job) throws IOException;
 
     /**
-     * Deletes what no snapshot needs any more, and has not for the retention time.
+     * Thins the snapshots and deletes the layers that nothing needs, as far as that is safe for any window.
      *
      * @return whether there is more of it, which is not old enough yet, or is being read
      */

@@ -97,6 +97,11 @@ public final class WalUploader {
         sample.stop(calls);
     }
 
+    /** Returns whether every member of the cluster is of a version that keeps histories. */
+    boolean allNodesReadIt() {
+        return allNodesReadIt.getAsBoolean();
+    }
+
     /** Returns by how many bytes this uploader has made the timeline's archive grow since the last such call. */
     synchronized long takeGrowth(TimelineId id) {
         Timeline timeline = timelines.get(id);

@@ -184,7 +184,7 @@ final class OwnerSim implements Owner {
     }
 
     private void prepare() {
-        ask(replyTo -> new QuorumCommand.Prepare(generation, replyTo, events()));
+        ask(replyTo -> new QuorumCommand.Prepare(generation, replyTo, events(), world.isFirst(generation)));
     }
 
     private void onAnswer(QuorumReply reply) {

@@ -33,6 +33,7 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
@@ -162,7 +163,11 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
-                        storage.objects(),
+                        new Collector(
+                                storage.objects(),
+                                config.getDuration("spg99.pageserver.retention"),
+                                Clock.systemUTC(),
+                                gate::isOpen),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),

@@ -49,8 +49,7 @@ record PageserverHistory(
         try {
             return collector.collect(base, keepFrom);
         } finally {
-            // The redo worker's sum of the timeline's bytes is too high now.
-            redo.forget(base.timeline());
+            redo.forgetStoredBytes(base.timeline());
         }
     }
 

@@ -1,8 +1,12 @@
 package io.spg99.tests.fault;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
@@ -152,6 +156,60 @@ record TestDatabase(
 
     JsonNode await(Predicate<JsonNode> wanted) {
         return platform.dev().api().awaitDatabase(tenant, name, Limits.HANG, wanted);
+    }
+
+    String path() {
+        return "/v2/tenants/" + tenant + "/dbs/" + name;
+    }
+
+    /** @param at a time, an LSN or {@code now} */
+    TestDatabase branch(String branch, Object at) {
+        ApiClient.Answer made = platform.dev()
+                .api()
+                .post(
+                        "/v2/tenants/" + tenant + "/dbs",
+                        "{\"name\":\"%s\",\"from\":{\"database\":\"%s\",\"at\":\"%s\"}}".formatted(branch, name, at));
+        assertEquals(201, made.status(), made.body()::toString);
+        return new TestDatabase(
+                platform,
+                tenant,
+                branch,
+                made.body().path("id").asText(),
+                made.body().path("timeline_id").asText(),
+                user,
+                password);
+    }
+
+    /** Returns when the restore is over. */
+    void restore(Object at) {
+        String before = describe().path("timeline_id").asText();
+        ApiClient.Answer answer = platform.dev().api().post(path() + "/restore", "{\"at\":\"" + at + "\"}");
+        assertEquals(202, answer.status(), answer.body()::toString);
+        JsonNode after = await(json -> !json.path("restoring").asBoolean());
+        assertNotEquals(before, after.path("timeline_id").asText(), after::toString);
+    }
+
+    JsonNode history() {
+        ApiClient.Answer answer = platform.dev().api().get(path() + "/history");
+        assertEquals(200, answer.status(), answer.body()::toString);
+        return answer.body();
+    }
+
+    /** Fails unless amcheck finds every B-tree index and every table sound. */
+    void amcheck() throws IOException, SQLException {
+        number("SELECT 1");
+        await(json -> json.path("state").asText().equals("ready"));
+        try (Connection agent = agent().connect(name);
+                Statement statement = agent.createStatement()) {
+            statement.execute("CREATE EXTENSION IF NOT EXISTS amcheck");
+            statement.execute(
+                    "SELECT bt_index_check(indexrelid, true) FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
+                            + " WHERE relam = (SELECT oid FROM pg_am WHERE amname = 'btree')");
+            try (ResultSet damage = statement.executeQuery(
+                    "SELECT relname, msg FROM pg_class, verify_heapam(oid) WHERE relkind = 'r' AND relpersistence = 'p'")) {
+                assertEquals("", damage.next() ? damage.getString(1) + ": " + damage.getString(2) : "");
+            }
+        }
     }
 
     /** In order. */

@@ -99,7 +99,7 @@ public final class SealProtocol {
         Optional<Origin> origin = Origin.read(objects, child);
         try {
             if (origin.isEmpty()) {
-                origin = Optional.of(make(replay, upToCut(Blocking.await(archived)), Blocking.await(names)));
+                origin = Optional.of(make(replay, archived, Blocking.await(names)));
             }
         } catch (IOException e) {
             // Once another attempt has won, the source need not keep what this one was reading.
@@ -132,10 +132,15 @@ public final class SealProtocol {
     }
 
     /** Returns the origin that has won. */
-    private Origin make(Replay replay, WalArchive.End wal, List<String> listed) throws IOException {
+    private Origin make(Replay replay, Future<WalArchive.End> archived, List<String> listed) throws IOException {
         List<String> names = listed;
         for (int choice = 0; choice < MOST_CHOICES; choice++) {
-            Optional<Manifest> start = choose(names, wal.end());
+            // Finding the archive's end takes several round trips, and a manifest is rarely beyond it.
+            Optional<Manifest> start = choose(names, request.cut().lsn());
+            WalArchive.End wal = upToCut(Blocking.await(archived));
+            if (start.isPresent() && start.get().end().isAfter(wal.end())) {
+                start = choose(names, Optional.of(wal.end()));
+            }
             Optional<Origin> made = replayPinned(replay, start, wal);
             if (made.isPresent()) {
                 Origin winner = made.get().putOrRead(objects);
@@ -154,9 +159,10 @@ public final class SealProtocol {
     }
 
     /** Returns the newest readable manifest that has nothing after the cut. */
-    private Optional<Manifest> choose(List<String> names, Lsn limit) throws IOException {
+    private Optional<Manifest> choose(List<String> names, Optional<Lsn> limit) throws IOException {
         List<String> candidates = new ArrayList<>(names);
-        candidates.removeIf(name -> SnapshotStore.endOf(name).isAfter(limit));
+        limit.ifPresent(
+                lsn -> candidates.removeIf(name -> SnapshotStore.endOf(name).isAfter(lsn)));
         Optional<Instant> time = request.cut().time();
         while (!candidates.isEmpty()) {
             Optional<String> name = time.isPresent()

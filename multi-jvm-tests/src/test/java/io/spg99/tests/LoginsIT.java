@@ -13,13 +13,14 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Logins of an owner's roles through the Gateway, across a change of profile and a sleep. */
+/** Logins of an owner's roles through the Gateway, across a change of profile, a sleep and a branch. */
 @Slow
 @ExtendWith(SharedDev.class)
 @ResourceLock(SharedDev.LOCK)
@@ -39,6 +40,13 @@ class LoginsIT {
     @AfterEach
     void deleteDatabase() {
         assertEquals(202, api.delete(PATH + "?force=true").status());
+        // The next test uses the same name.
+        Awaitility.await("the deletion")
+                .atMost(Limits.HANG)
+                .until(() -> !api.get("/v2/tenants/demo/dbs?limit=500")
+                        .body()
+                        .findValuesAsText("name")
+                        .contains(NAME));
     }
 
     @Test
@@ -79,6 +87,61 @@ class LoginsIT {
         assertEquals("u2100", whoLogsIn("u2100", "second"));
         try (Connection owner = owner()) {
             assertEquals("2", ask(owner, "SELECT count(*) FROM visit WHERE who = 'u2100'"));
+        }
+    }
+
+    @Test
+    void givenABranch_thenItsPasswordOpensOnlyItAndOutlivesAReset() throws Exception {
+        assertEquals(
+                201,
+                api.post("/v2/tenants/demo/dbs", "{\"name\":\"" + NAME + "\"}").status());
+        try (Connection owner = owner()) {
+            execute(owner, "CREATE USER reader PASSWORD 'of-the-parent'");
+        }
+        String branch = NAME + "_branch";
+        String path = "/v2/tenants/demo/dbs/" + branch;
+        ApiClient.Answer made = api.post(
+                "/v2/tenants/demo/dbs", "{\"name\":\"%s\",\"from\":{\"database\":\"%s\"}}".formatted(branch, NAME));
+        assertEquals(201, made.status(), made.body()::toString);
+        try {
+            String password = made.body().path("pg_password").asText();
+            String reader = "reader." + dev.user();
+            api.awaitDatabase(
+                    "demo",
+                    branch,
+                    Limits.HANG,
+                    now -> !now.path("state").asText().equals("creating"));
+            assertEquals(branch, whereLogsIn(branch, dev.user(), password));
+            assertWrongPassword(NAME, dev.user(), password);
+            assertWrongPassword(branch, reader, "of-the-parent");
+
+            ApiClient.Answer reset = api.post(path + "/restore", "{\"from\":{\"keep_passwords\":true}}");
+            assertEquals(202, reset.status(), reset.body()::toString);
+            api.awaitDatabase(
+                    "demo", branch, Limits.HANG, now -> !now.path("restoring").asBoolean());
+            assertEquals(branch, whereLogsIn(branch, dev.user(), password));
+            assertEquals(branch, whereLogsIn(branch, dev.user(), dev.password()));
+            // The first writer after the reset sends its logins to the catalog.
+            Awaitility.await("the login of the parent's role")
+                    .atMost(Limits.HANG)
+                    .pollInterval(Duration.ofMillis(500))
+                    .ignoreExceptionsInstanceOf(SQLException.class)
+                    .until(() -> whereLogsIn(branch, reader, "of-the-parent").equals(branch));
+        } finally {
+            api.delete(path + "?force=true");
+        }
+    }
+
+    private void assertWrongPassword(String database, String user, String password) {
+        assertEquals(
+                "28P01",
+                assertThrows(SQLException.class, () -> whereLogsIn(database, user, password))
+                        .getSQLState());
+    }
+
+    private String whereLogsIn(String database, String user, String password) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), user, password)) {
+            return ask(connection, "SELECT current_database()");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Permission;
@@ -7,6 +8,7 @@ import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.http.DatabaseRoutes.Found;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.storage.wal.Lsn;
@@ -74,15 +76,26 @@ final class HistoryRoutes {
         }
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> from.isPresent()
-                        ? reset(found, from.get())
+                        ? reset(request.key(), found, from.get())
                         : replace(found, found.row(), at.orElseThrow(), AT, true));
     }
 
-    private CompletionStage<HttpResponse> reset(Found found, FromField from) {
+    private CompletionStage<HttpResponse> reset(ApiKey key, Found found, FromField from) {
+        DatabaseView target = DatabaseRoutes.view(found.row());
         CompletionStage<DatabaseRow> source = from.database().isPresent()
                 ? sources.named(found.tenant(), from)
-                : sources.parentOf(found.tenant(), DatabaseRoutes.view(found.row()));
-        return source.thenCompose(row -> replace(found, row, from.moment(), FromField.AT, from.keepPasswords()));
+                : sources.parentOf(found.tenant(), target);
+        return source.thenCompose(row -> {
+            String id = row.spec().databaseId();
+            // Otherwise a key that may not read data could copy any database into a branch whose password it knows.
+            if (!id.equals(target.id()) && !target.history().parentId().equals(Optional.of(id))) {
+                KeyRights.require(
+                        key,
+                        Permission.CAN_CREATE_DB,
+                        "a reset from another database than the parent gives access to its data");
+            }
+            return replace(found, row, from.moment(), FromField.AT, from.keepPasswords());
+        });
     }
 
     private CompletionStage<HttpResponse> replace(

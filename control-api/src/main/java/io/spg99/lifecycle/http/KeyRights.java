@@ -33,4 +33,17 @@ final class KeyRights {
         }
         return key;
     }
+
+    /**
+     * Checks a permission that only some requests of a route need.
+     *
+     * @throws ApiError 403, which begins with {@code reason}
+     */
+    static void require(ApiKey key, Permission permission, String reason) {
+        if (!key.may(permission)) {
+            throw ApiError.forbidden(
+                    reason + ": use an API key with " + permission.word(),
+                    Map.of("missing", List.of(permission.word())));
+        }
+    }
 }

@@ -7,8 +7,6 @@ import io.spg99.lifecycle.model.Retention;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Reads the fields {@code history_retention} and {@code expires_at} of a request. */
@@ -43,10 +41,10 @@ final class RetentionFields {
     static Retention changed(ApiRequest request, Retention before) {
         Retention after = read(request.body(), before);
         if (after.history().compareTo(before.history()) < 0) {
-            requireDelete(request, "a shorter history_retention deletes history");
+            KeyRights.require(request.key(), Permission.CAN_DELETE, "a shorter history_retention deletes history");
         }
         if (after.expiresAt().orElse(Instant.MAX).isBefore(before.expiresAt().orElse(Instant.MAX))) {
-            requireDelete(request, "a new or earlier expires_at deletes the database");
+            KeyRights.require(request.key(), Permission.CAN_DELETE, "a new or earlier expires_at deletes the database");
         }
         return after;
     }
@@ -67,12 +65,5 @@ final class RetentionFields {
     /** A view shows whole seconds, and the next change reads the retention from the view. */
     private static boolean isAllowed(Duration history) {
         return history.compareTo(Retention.LONGEST_HISTORY) <= 0 && history.toNanosPart() == 0;
-    }
-
-    private static void requireDelete(ApiRequest request, String reason) {
-        if (!request.key().may(Permission.CAN_DELETE)) {
-            String word = Permission.CAN_DELETE.word();
-            throw ApiError.forbidden(reason + ": use an API key with " + word, Map.of("missing", List.of(word)));
-        }
     }
 }

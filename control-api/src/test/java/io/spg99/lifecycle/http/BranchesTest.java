@@ -242,6 +242,10 @@ class BranchesTest {
         assertEquals(rotated.body(), API.get(dbs + "/preview/credentials").body());
         assertRefused(409, "not a branch", API.post(dbs + "/app/credentials/rotate", ""));
         TestApi other = keyWith("'can_scale','can_delete'");
+        expect(201, send("POST", dbs, "{'name':'payroll'}"));
+        expect(202, other.post(dbs + "/preview/restore", "{\"from\":{\"database\":\"app\"}}"));
+        assertRefused(
+                403, "can_create_db", other.post(dbs + "/preview/restore", "{\"from\":{\"database\":\"payroll\"}}"));
         expect(403, other.get(dbs + "/preview/credentials"));
         expect(403, other.post(dbs + "/preview/credentials/rotate", ""));
     }

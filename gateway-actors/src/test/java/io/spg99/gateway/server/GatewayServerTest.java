@@ -157,6 +157,7 @@ class GatewayServerTest {
     void givenABranchsPassword_whenConnecting_thenItOpensOnlyTheBranchAndRevealsNoOtherNames() throws Exception {
         // On the usual Gateway, these wrong passwords would delay the logins of other tests.
         gateway = new GatewayFixture(postgres, "");
+        gateway.databases.awake();
         Properties ofBranch = gateway.properties();
         ofBranch.setProperty("password", GatewayFixture.BRANCH_PASSWORD);
         for (String other : List.of(GatewayFixture.PARENT, "missing", TenantDirectory.CONSOLE)) {

@@ -115,8 +115,11 @@ class WalArchiveTest {
         Map<String, String> golden = Map.of(
                 "wal-begin/0000000000000800", "",
                 "wal/000000050000000000000002.zst", "28b52ffd044875000038030405060701020100f6551523254ab4e2",
-                "wal/00000005.history", "3109302f343039096e65772067656e65726174696f6e0a" + "3209302f383634096e65772067656e65726174696f6e0a",
-                "tail/0000000000000C00-0000000000000C14-00000005", "28b52ffd04486d0000380607080203040501003a8a11f10a40a2");
+                "wal/00000005.history",
+                        "3109302f343039096e65772067656e65726174696f6e0a"
+                                + "3209302f383634096e65772067656e65726174696f6e0a",
+                "tail/0000000000000C00-0000000000000C14-00000005",
+                        "28b52ffd04486d0000380607080203040501003a8a11f10a40a2");
         golden.forEach(
                 (name, hex) -> bucket.objects.put(ROOT + name, HexFormat.of().parseHex(hex)));
         WalHistory history = HISTORY.append(5, at(2, 100));

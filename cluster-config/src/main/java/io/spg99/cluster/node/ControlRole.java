@@ -95,7 +95,8 @@ final class ControlRole {
                         admission(),
                         new NodeList(system),
                         usage,
-                        Optional.of(settings.secrets().apiMark())));
+                        Optional.of(settings.secrets().apiMark()),
+                        databases));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
     }
 

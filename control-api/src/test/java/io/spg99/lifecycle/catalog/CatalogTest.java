@@ -483,7 +483,8 @@ class CatalogTest {
             statement.execute("""
                     UPDATE catalog.database SET spec = spec #- '{tunables,retention}', view = view - ARRAY[
                         'parent', 'parent_id', 'branched_at', 'branched_lsn', 'history_retention', 'expires_at',
-                        'archived_at', 'archived_lsn', 'history_bytes', 'restoring', 'history_due_at']""");
+                        'archived_at', 'archived_lsn', 'history_bytes', 'restoring', 'history_due_at',
+                        'archive_lag_seconds']""");
         }
         DatabaseRow row = get(catalog.databases().find(tenant.id(), "app")).orElseThrow();
         assertEquals(spec, row.spec());

@@ -154,7 +154,8 @@ public final class PgControl {
                     + " shutdownEnd=" + shutdownEnd() + " shutDown=" + isShutDown());
         }
         long checkpoint = start.value() + WalFiles.LONG_HEADER;
-        return new PgControl(copy().putLong(CHECKPOINT, checkpoint)
+        return new PgControl(copyTo(new byte[FILE_SIZE])
+                .putLong(CHECKPOINT, checkpoint)
                 .putLong(REDO, checkpoint)
                 .putInt(TIMELINE, 1)
                 .putInt(PREVIOUS_TIMELINE, 1)
@@ -183,8 +184,8 @@ public final class PgControl {
                 .array();
     }
 
-    private ByteBuffer copy() {
-        return ByteBuffer.allocate(FILE_SIZE).order(ByteOrder.LITTLE_ENDIAN).put(0, bytes, 0, FILE_SIZE);
+    private ByteBuffer copyTo(byte[] content) {
+        return ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN).put(0, bytes, 0, FILE_SIZE);
     }
 
     /**
@@ -197,11 +198,12 @@ public final class PgControl {
             throw new IllegalArgumentException(
                     "nonce of a wrong length: expected=" + NONCE_LENGTH + " actual=" + nonce.length);
         }
-        ByteBuffer changed = copy();
+        byte[] content = new byte[FILE_SIZE];
+        ByteBuffer changed = copyTo(content);
         changed.putLong(SYSTEM_IDENTIFIER, systemIdentifier);
         changed.put(NONCE, nonce);
         changed.putInt(CRC, crc(changed));
-        Files.write(file(pgdata), changed.array(), StandardOpenOption.WRITE);
+        Files.write(file(pgdata), content, StandardOpenOption.WRITE);
     }
 
     public static Path file(Path pgdata) {

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.postgresql.PGConnection;
 
-/** The SQL that a seal runs in its promoted server. It needs no connection to the tenant's database unless that has prepared transactions. */
+/** The SQL of a seal. It connects to the tenant's database only to roll prepared transactions back. */
 final class SealStatements {
 
     private static final int MOST_LISTED = 100;

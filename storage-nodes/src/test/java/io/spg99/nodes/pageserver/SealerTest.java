@@ -91,7 +91,7 @@ class SealerTest {
                     "INSERT INTO ledger VALUES (1)");
             beforeSnapshot = mark(connection);
             snapshot = parent.publish(worker, connection);
-            leaveTransactionsUnfinished(connection);
+            afterSnapshot = leaveTransactionsUnfinished(connection);
         }
         parent.kill();
         parent.start();
@@ -108,7 +108,7 @@ class SealerTest {
     }
 
     /** The mark has an open and a prepared transaction, which share a row lock and so have a multixact. */
-    private static void leaveTransactionsUnfinished(Connection connection) throws SQLException {
+    private static Mark leaveTransactionsUnfinished(Connection connection) throws SQLException {
         try (Connection open = parent.connect()) {
             run(open, "BEGIN", "INSERT INTO ledger VALUES (100)", "SELECT FROM ledger WHERE id = 1 FOR SHARE");
             run(
@@ -118,8 +118,9 @@ class SealerTest {
                     "SELECT FROM ledger WHERE id = 1 FOR SHARE",
                     "PREPARE TRANSACTION 'it''s {open}'",
                     "INSERT INTO ledger VALUES (2)");
-            afterSnapshot = mark(connection);
+            Mark mark = mark(connection);
             run(connection, "INSERT INTO scratch VALUES (1)", "DELETE FROM big WHERE i < 100");
+            return mark;
         }
     }
 

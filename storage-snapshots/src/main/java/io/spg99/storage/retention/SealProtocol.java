@@ -70,7 +70,7 @@ public final class SealProtocol {
     /**
      * @param collector removes what this attempt has stored if the new timeline was deleted meanwhile
      * @param archive   the source's
-     * @param beside    runs requests in parallel with the caller's; a simulation runs them at once in the caller's thread
+     * @param beside    runs requests in parallel with the caller's; a simulation runs them in the caller's thread
      */
     public SealProtocol(
             ObjectStore objects,

@@ -126,7 +126,7 @@ public final class DataDirectory {
         return PgControl.read(image).shutdownEnd().equals(base.end());
     }
 
-    /** For a timeline without a readable snapshot: the image and a sealed timeline's WAL would make a wrong database. */
+    /** For a timeline without a snapshot: the image and a sealed timeline's WAL would make a wrong database. */
     public static void requireBeginningWith(Path image, TimelineBase base) throws IOException {
         if (!beginsWith(image, base)) {
             throw new IOException("object storage has no readable snapshot of a timeline that a branch, a restore or a"

@@ -34,6 +34,7 @@ _Static_assert(sizeof(void *) == 8, "64-bit only");
 #define NAMEDATALEN 64
 
 typedef uint32_t Oid;
+typedef uint32_t TransactionId;
 typedef uint32_t LocalTransactionId;
 typedef uint32_t SubTransactionId;
 typedef uintptr_t Datum;
@@ -226,6 +227,16 @@ ENUM_TYPE(NodeTag);
 #define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
 #define T_CreateSubscriptionStmt 260
+#define T_Result 327
+#define T_Append 330
+#define T_SeqScan 335
+#define T_NestLoop 352
+#define T_Material 356
+#define T_ModifyTableState 392
+
+ENUM_TYPE(CmdType);
+#define CMD_UPDATE 2
+#define CMD_DELETE 4
 
 typedef struct
 {
@@ -235,6 +246,8 @@ typedef struct
 typedef union
 {
     void *ptr_value;
+    int int_value;
+    Oid oid_value;
 } ListCell;
 
 typedef struct
@@ -579,6 +592,68 @@ typedef struct
     MORE_FIELDS
 } Query;
 
+typedef struct Plan
+{
+    NodeTag type;
+    char skipped_1[52];
+    List *qual;
+    struct Plan *lefttree;
+    struct Plan *righttree;
+    char skipped_2[24];
+} Plan;
+
+typedef struct
+{
+    char skipped[112];
+    List *appendplans;
+    MORE_FIELDS
+} Append;
+
+typedef struct
+{
+    char skipped[112];
+    List *joinqual;
+    MORE_FIELDS
+} Join;
+
+typedef struct
+{
+    Plan plan;
+    CmdType operation;
+    char skipped[12];
+    bool partColsUpdated;
+    List *resultRelations;
+    MORE_FIELDS
+} ModifyTable;
+
+/*** nodes/execnodes.h ***/
+
+typedef struct
+{
+    char skipped_1[40];
+    struct RelationData **es_relations;
+    char skipped_2[128];
+    uint64_t es_processed;
+    char skipped_3[40];
+    List *es_auxmodifytables;
+    MORE_FIELDS
+} EState;
+
+typedef struct
+{
+    NodeTag type;
+    Plan *plan;
+    char skipped[184];
+} PlanState;
+
+typedef struct
+{
+    PlanState ps;
+    char skipped[5];
+    bool mt_done;
+    MORE_FIELDS
+} ModifyTableState;
+
 /*** parser/parser.h, commands/prepare.h, utils/snapmgr.h ***/
 
 
@@ -637,9 +712,12 @@ typedef struct
 
 typedef struct
 {
-    char skipped[8];
+    char skipped_1[8];
     PlannedStmt *plannedstmt;
     const char *sourceText;
+    char skipped_2[56];
+    EState *estate;
+    PlanState *planstate;
     MORE_FIELDS
 } QueryDesc;
 
@@ -649,6 +727,7 @@ typedef void (*ExecutorEnd_hook_type)(QueryDesc *execution);
 extern post_parse_analyze_hook_type post_parse_analyze_hook;
 extern ExecutorEnd_hook_type ExecutorEnd_hook;
 extern const char *debug_query_string;
+extern void standard_ExecutorEnd(QueryDesc *execution);
 
 /*** parser/scanner.h, common/keywords.h ***/
 
@@ -723,6 +802,9 @@ extern MemoryContext TopMemoryContext;
 extern MemoryContext TopTransactionContext;
 extern MemoryContext CurrentMemoryContext;
 extern void *MemoryContextAlloc(MemoryContext context, size_t size);
+extern char *MemoryContextStrdup(MemoryContext context, const char *text);
+extern void *palloc(size_t size);
+extern char *psprintf(const char *format, ...) __attribute__((format(printf, 1, 2)));
 extern char *pstrdup(const char *text);
 extern char *pnstrdup(const char *text, size_t length);
 extern void pfree(void *pointer);
@@ -862,6 +944,7 @@ extern bool XactReadOnly;
 extern void RegisterXactCallback(XactCallback callback, void *argument);
 extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
+extern TransactionId GetTopTransactionIdIfAny(void);
 extern void RegisterSubXactCallback(SubXactCallback callback, void *argument);
 extern SubTransactionId GetCurrentSubTransactionId(void);
 extern void StartTransactionCommand(void);
@@ -883,6 +966,11 @@ typedef struct
 /* The end of the last record that this backend wrote. While the backend waits for the quorum, that is its commit. */
 extern XLogRecPtr XactLastRecEnd;
 extern bool RecoveryInProgress(void);
+
+/*** replication/message.h ***/
+
+extern XLogRecPtr LogLogicalMessage(const char *prefix, const char *message, size_t size, bool transactional,
+                                    bool flush);
 
 /*** replication/syncrep.h, replication/walsender_private.h ***/
 
@@ -986,6 +1074,15 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 /*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
 
 #define RelationRelationId 1259
+#define Anum_pg_class_relname 2
+#define Anum_pg_class_relnamespace 3
+#define Anum_pg_class_relpersistence 16
+#define Anum_pg_class_relkind 17
+#define Anum_pg_class_relispartition 27
+#define RELKIND_RELATION 114          /* 'r' */
+#define RELKIND_PARTITIONED_TABLE 112 /* 'p' */
+#define RELKIND_MATVIEW 109           /* 'm' */
+#define RELPERSISTENCE_TEMP 116       /* 't' */
 #define ExtensionRelationId 3079
 #define NamespaceRelationId 2615
 #define ProcedureRelationId 1255
@@ -1015,6 +1112,7 @@ typedef struct RelationData
 {
     char skipped[64];
     TupleDesc rd_att;
+    Oid rd_id;
     MORE_FIELDS
 } RelationData;
 
@@ -1049,12 +1147,15 @@ extern void AlterSetting(Oid database, Oid role, VariableSetStmt *statement);
 extern TypeName *makeTypeNameFromNameList(List *names);
 extern char *downcase_identifier(const char *identifier, int length, bool warn, bool truncate);
 extern char *text_to_cstring(const text *value);
+extern const char *quote_identifier(const char *identifier);
+extern char *quote_qualified_identifier(const char *qualifier, const char *identifier);
 
 /*** commands/alter.h, commands/comment.h, commands/extension.h, commands/typecmds.h ***/
 
 extern void AlterObjectOwner_internal(Oid catalog, Oid object, Oid owner);
 extern void CreateComments(Oid object, Oid catalog, int32_t part, const char *comment);
 extern Oid get_extension_oid(const char *name, bool missing_ok);
+extern char *get_extension_name(Oid extension);
 extern ObjectAddress AlterExtensionNamespace(const char *name, const char *schema, Oid *old_schema);
 extern void AlterTypeOwner_oid(Oid type, Oid owner, bool has_dependency);
 
@@ -1077,13 +1178,23 @@ extern void ATExecChangeOwner(Oid relation, Oid owner, bool recursing, LOCKMODE 
 extern void EnableDisableTrigger(Relation table, const char *name, Oid parent, char fires_when, bool skip_system,
                                  bool recurse, LOCKMODE mode);
 
-/*** catalog/objectaccess.h, catalog/dependency.h, catalog/namespace.h ***/
+/*** catalog/objectaccess.h, catalog/dependency.h, catalog/namespace.h, catalog/partition.h ***/
 
 ENUM_TYPE(ObjectAccessType);
 #define OAT_POST_CREATE 0
 #define OAT_DROP 1
 #define OAT_POST_ALTER 2
 #define OAT_FUNCTION_EXECUTE 4
+#define OAT_TRUNCATE 5
+
+#define PERFORM_DELETION_INTERNAL 1
+#define DEPENDENCY_AUTO 97      /* 'a' */
+#define DEPENDENCY_INTERNAL 105 /* 'i' */
+
+typedef struct
+{
+    int dropflags;
+} ObjectAccessDrop;
 
 typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument);
 
@@ -1091,12 +1202,15 @@ extern object_access_hook_type object_access_hook;
 extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
 extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
 extern Oid LookupCreationNamespace(const char *name);
+extern bool sequenceIsOwned(Oid sequence, char dependency, Oid *table, int32_t *column);
+extern List *get_partition_ancestors(Oid partition);
 
 /*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
 
 #define AUTHOID 11
 #define DATABASEOID 21
 #define PROCOID 45
+#define RELOID 55
 
 ENUM_TYPE(AclResult);
 #define ACLCHECK_OK 0
@@ -1114,6 +1228,8 @@ extern void AcceptInvalidationMessages(void);
 extern void CacheRegisterSyscacheCallback(int cache, SyscacheCallbackFunction callback, Datum argument);
 extern char *get_func_name(Oid function);
 extern char get_rel_relkind(Oid relation);
+extern char *get_namespace_name(Oid schema);
+extern char *get_attname(Oid relation, int16_t column, bool missing_ok);
 extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
 extern bool has_privs_of_role(Oid member, Oid role);
 extern Oid get_role_oid(const char *name, bool missing_ok);
@@ -1132,6 +1248,7 @@ extern char *pg_perm_setlocale(int category, const char *locale);
 
 extern bool event_triggers;
 extern Oid get_database_oid(const char *name, bool missing_ok);
+extern char *get_database_name(Oid database);
 extern Oid get_event_trigger_oid(const char *name, bool missing_ok);
 extern void ResetSequenceCaches(void);
 extern int SPI_connect(void);
@@ -1147,7 +1264,30 @@ typedef struct
     MORE_FIELDS
 } PgStat_StatDBEntry;
 
+typedef struct
+{
+    Oid id;
+    MORE_FIELDS
+} PgStat_TableStatus;
+
+typedef struct PgStat_TableXactStatus
+{
+    int64_t tuples_inserted;
+    int64_t tuples_updated;
+    int64_t tuples_deleted;
+    char skipped[48];
+    PgStat_TableStatus *parent;
+    struct PgStat_TableXactStatus *next;
+} PgStat_TableXactStatus;
+
+typedef struct
+{
+    char skipped[40];
+    PgStat_TableXactStatus *first;
+} PgStat_SubXactStatus;
+
 extern PgStat_StatDBEntry *pgstat_prep_database_pending(Oid database);
+extern PgStat_SubXactStatus *pgstat_get_xact_stack_level(int level);
 
 /*** catalog/pg_class.h, commands/sequence.h, utils/fmgrprotos.h ***/
 

@@ -33,6 +33,22 @@ public final class Parallel {
         R apply(T item) throws IOException;
     }
 
+    /** A blocking call without an argument. */
+    @FunctionalInterface
+    public interface Task<R> {
+        R call() throws IOException;
+    }
+
+    /** The results of two tasks. */
+    public record Both<A, B>(A first, B second) {}
+
+    /** Runs two tasks at once. Failures are handled as by {@link #map}. */
+    @SuppressWarnings("unchecked") // the results are in the order of the tasks
+    public static <A, B> Both<A, B> both(Task<A> first, Task<B> second) throws IOException {
+        List<Object> results = map(List.<Task<?>>of(first, second), 2, Task::call);
+        return new Both<>((A) results.get(0), (B) results.get(1));
+    }
+
     /**
      * Makes one call for each item, beginning with the first. The caller's thread makes calls too. After a failure no
      * more calls begin, and the first failure is thrown when the running ones have ended.

@@ -1,17 +1,49 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.nodes.pageserver.commit.CommitCollector;
+import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.TreeMap;
 
-/** Reads what object storage has about a timeline's commits. Blocks. Thread-safe. */
+/**
+ * Reads what object storage has about a timeline's commits: the stored summaries, and the archived WAL after the newest
+ * manifest. Blocks. Thread-safe.
+ */
 public final class CommitReader {
 
-    public CommitReader(ObjectStore objects) {}
+    /** Timelines whose walk is remembered, so that a Console that polls reads only new WAL. */
+    private static final int REMEMBERED = 32;
+
+    private static final Lsn LAST_POSITION = new Lsn(-1);
+
+    private final ObjectStore objects;
+
+    /** The least recently used first. Guarded by itself. */
+    private final SequencedMap<TimelineId, Walk> walks = new LinkedHashMap<>();
+
+    public CommitReader(ObjectStore objects) {
+        this.objects = objects;
+    }
+
+    private record Stored(Optional<String> newestManifest, List<NotableCommit> notable) {}
 
     /**
      * @param since notable commits before this time are left out
@@ -19,6 +51,85 @@ public final class CommitReader {
      * @param limit the most notable commits to list
      */
     public Commits read(TimelineBase base, Instant since, Optional<Lsn> before, int limit) throws IOException {
-        throw new UnsupportedOperationException();
+        Lsn below = before.orElse(LAST_POSITION);
+        WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize());
+        Parallel.Both<WalArchive.End, Stored> found =
+                Parallel.both(() -> archive.end(base), () -> stored(base.timeline(), since, below, limit));
+        Lsn end = found.first().end();
+        CommitCollector.Collected recent =
+                walkOf(base.timeline()).advance(base, archive, found.second().newestManifest(), found.first());
+
+        NavigableMap<Lsn, NotableCommit> all = new TreeMap<>();
+        found.second().notable().forEach(commit -> all.put(commit.before(), commit));
+        recent.notable().stream()
+                .filter(commit -> !commit.at().isBefore(since))
+                .forEach(commit -> all.put(commit.before(), commit));
+        return new Commits(
+                end,
+                recent.summary().latestCommit(),
+                all.headMap(Lsn.min(below, end), false).descendingMap().values().stream()
+                        .limit(limit)
+                        .toList());
+    }
+
+    /** Lists the manifests first: the notable commits up to a manifest are stored before it is published. */
+    private Stored stored(TimelineId timeline, Instant since, Lsn before, int limit) throws IOException {
+        List<String> manifests = new SnapshotStore(objects, timeline).names();
+        if (manifests.isEmpty()) {
+            return new Stored(Optional.empty(), List.of());
+        }
+        return new Stored(
+                Optional.of(manifests.getLast()), new CommitSummaries(objects, timeline).notable(since, before, limit));
+    }
+
+    private Walk walkOf(TimelineId timeline) {
+        synchronized (walks) {
+            Walk walk = walks.containsKey(timeline) ? walks.get(timeline) : new Walk();
+            walks.putLast(timeline, walk);
+            if (walks.size() > REMEMBERED) {
+                walks.pollFirstEntry();
+            }
+            return walk;
+        }
+    }
+
+    private record Progress(Optional<String> manifest, WalHistory history, CommitCollector collector) {}
+
+    /** The walk over one timeline's WAL after its newest manifest. Readers take turns, so that only one fetches it. */
+    private final class Walk {
+
+        private Optional<Progress> progress = Optional.empty();
+
+        synchronized CommitCollector.Collected advance(
+                TimelineBase base, WalArchive archive, Optional<String> manifest, WalArchive.End end)
+                throws IOException {
+            if (progress.isEmpty()
+                    || !progress.get().manifest().equals(manifest)
+                    || !progress.get().history().equals(end.history())) {
+                progress = Optional.of(new Progress(manifest, end.history(), begin(base, manifest, end.history())));
+            }
+            CommitCollector collector = progress.get().collector();
+            Lsn from = collector.walker().position();
+            if (from.isBefore(end.end())) {
+                try {
+                    archive.read(base, end.history(), from, end.end(), collector.walker()::accept);
+                } catch (MalformedWalException | RuntimeException e) {
+                    progress = Optional.empty();
+                    throw e;
+                }
+            }
+            return collector.soFar();
+        }
+
+        private CommitCollector begin(TimelineBase base, Optional<String> manifest, WalHistory history)
+                throws IOException {
+            if (manifest.isEmpty()) {
+                return new CommitCollector(base, history, base.end(), CommitSummary.NONE);
+            }
+            CommitSummary summary = new CommitSummaries(objects, base.timeline())
+                    .of(manifest.get())
+                    .orElse(CommitSummary.NONE);
+            return new CommitCollector(base, history, SnapshotStore.endOf(manifest.get()), summary);
+        }
     }
 }

@@ -1,6 +1,6 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.nodes.safekeeper.log.MalformedWalException;
+import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
@@ -14,6 +14,8 @@ import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WalSupplier;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
@@ -27,7 +29,6 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -195,15 +196,15 @@ public final class RedoWorker implements SnapshotMaker {
                 newest.isPresent() ? newest.get() : DataDirectory.imageManifest(image, job.image(), job.base());
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
         try {
-            WalRecordWalker records = fetch(job, before, fetched);
+            CommitCollector commits = fetch(job, before, fetched);
             // Rule H1: the archive has the WAL up to a manifest's end before the manifest exists.
             WalSupplier wal = new WalSegmentFiles(fetched, job.history(), before.segmentSize()).written();
             uploader.archive(job.base(), job.history(), before.walStart(), job.end(), wal);
             long archived = uploader.takeGrowth(job.base().timeline());
-            if (!records.checkpointEnd().isAfter(before.end())) {
+            if (!commits.walker().checkpointEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
             }
-            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, records, fetched);
+            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, commits, fetched);
             return new Advanced(Optional.of(made), archived);
         } finally {
             FileTree.delete(fetched);
@@ -211,11 +212,11 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     private Manifest redo(
-            RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, WalRecordWalker records, Path fetched)
+            RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, CommitCollector commits, Path fetched)
             throws IOException {
         try (Replay replay = new Replay(replayer, reader, image)) {
             replay.layFiles(job.base());
-            return redo(job, store, reader, replay, records, fetched);
+            return redo(job, store, reader, replay, commits, fetched);
         }
     }
 
@@ -224,10 +225,11 @@ public final class RedoWorker implements SnapshotMaker {
             SnapshotStore store,
             SnapshotReader reader,
             Replay replay,
-            WalRecordWalker records,
+            CommitCollector commits,
             Path fetched)
             throws IOException {
         Manifest before = reader.manifest();
+        WalRecordWalker records = commits.walker();
         Lsn end = records.checkpointEnd();
         WalHistory history = replay.takeWal(fetched, job.history(), end).history();
         run(job.base(), replay, records.checkpoint());
@@ -241,6 +243,8 @@ public final class RedoWorker implements SnapshotMaker {
         SnapshotBuilder.Target target = new SnapshotBuilder.Target(
                 history.last().generation(), control.redo(), end, clock, random.nextLong(), format.get());
         Manifest manifest = replay.storeChanges(store, target);
+        CommitCollector.Collected collected = commits.atCheckpoint();
+        new CommitSummaries(store).put(SnapshotStore.name(manifest), collected.summary(), collected.notable());
         if (!store.publish(manifest, before)) {
             LOG.info("timeline={} snapshot={} exists already", job.base().timeline(), end);
         }
@@ -282,27 +286,19 @@ public final class RedoWorker implements SnapshotMaker {
         return new WalArchive(objects, job.base().timeline(), job.base().segmentSize());
     }
 
-    /** Brings the WAL from where redo begins, and looks for checkpoints in what is new of it. */
-    private WalRecordWalker fetch(RedoJob job, Manifest before, Path pgWal) throws IOException {
+    /** Brings the WAL from where redo begins, and looks for checkpoints and commits in what is new of it. */
+    private CommitCollector fetch(RedoJob job, Manifest before, Path pgWal) throws IOException {
         TimelineBase base = job.base();
-        WalRecordWalker records = new WalRecordWalker(
-                before.systemIdentifier(), before.segmentSize(), job.history(), before.end(), Lsn.ZERO);
+        CommitSummary summary = new CommitSummaries(objects, base.timeline()).of(before);
+        CommitCollector commits = new CommitCollector(base, job.history(), before.end(), summary);
         WalFetch fetch = new WalFetch(base.timeline(), identity, "pageserver");
         try (WalSegmentFiles files = new WalSegmentFiles(pgWal, job.history(), before.segmentSize())) {
             archive(job).fetch(fetch, job.sources(), job.history(), before.walStart(), job.end(), (at, bytes) -> {
-                walk(records, at, bytes.duplicate());
+                commits.walker().accept(at, bytes);
                 files.accept(at, bytes);
             });
         }
-        return records;
-    }
-
-    private static void walk(WalRecordWalker records, Lsn at, ByteBuffer bytes) throws MalformedWalException {
-        long known = records.position().minus(at);
-        if (known < bytes.remaining()) {
-            bytes.position(bytes.position() + (int) Math.max(known, 0));
-            records.accept(bytes);
-        }
+        return commits;
     }
 
     private void run(TimelineBase base, Replay replay, Lsn target) throws IOException {

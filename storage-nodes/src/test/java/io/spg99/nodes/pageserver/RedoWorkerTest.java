@@ -1,11 +1,14 @@
 package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.quorum.QuorumReply;
@@ -28,6 +31,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +74,7 @@ class RedoWorkerTest {
         try (Connection connection = timeline.connect()) {
             Workload.create(connection);
             new Workload(1).change(connection, 0);
+            Workload.run(connection, "CREATE TABLE mistake ()", "DROP TABLE mistake");
             before = Workload.fingerprint(connection);
         }
         timeline.stop();
@@ -83,6 +88,11 @@ class RedoWorkerTest {
 
         assertEquals(prepared.end(), snapshot.end(), "an orderly stop ends with a checkpoint record");
         assertTrue(prepared.end().minus(snapshot.redo()) < 200, "nothing to replay: redo=" + snapshot.redo());
+        Commits commits = new CommitReader(timelines.objects).read(timeline.base, Instant.EPOCH, Optional.empty(), 1);
+        NotableCommit drop = commits.notable().getFirst();
+        assertEquals(
+                List.of(new NotableCommit.Change("drop", "table", "public.mistake", Optional.empty())), drop.changes());
+        assertFalse(commits.lastCommitAt().orElseThrow().isBefore(drop.at()));
         timeline.start(prepared);
         try (Connection connection = timeline.connect()) {
             assertEquals(before, Workload.fingerprint(connection));

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 final class CommitCodec {
 
     /** The most bytes of a body, and of an object. The limits of the Pageserver's collector stay below it. */
-    static final int LONGEST = 16 << 20;
+    static final int LONGEST = 4 << 20;
 
     private static final int SUMMARY_MAGIC = 0x43475053;
     private static final int NOTABLE_MAGIC = 0x4E475053;

@@ -44,29 +44,28 @@ public final class CommitSummaries {
     private final String notable;
 
     public CommitSummaries(ObjectStore objects, TimelineId timeline) {
-        this.objects = objects;
-        this.snapshots = new SnapshotStore(objects, timeline);
-        this.summaries = "timelines/" + timeline + "/commits/summaries/";
-        this.notable = "timelines/" + timeline + "/commits/notable/";
+        this(new SnapshotStore(objects, timeline));
+    }
+
+    /** What it stores counts in the store's {@link SnapshotStore#addedBytes}. */
+    public CommitSummaries(SnapshotStore snapshots) {
+        this.objects = snapshots.objects();
+        this.snapshots = snapshots;
+        this.summaries = "timelines/" + snapshots.timeline() + "/commits/summaries/";
+        this.notable = "timelines/" + snapshots.timeline() + "/commits/notable/";
     }
 
     /**
      * Stores the summary of a manifest that is about to be published. If it has one already, that one stays.
      *
      * @param commits the notable commits since the manifest from which it was made
-     * @return the number of bytes that were added
      */
-    public long put(String manifestName, CommitSummary summary, List<NotableCommit> commits) throws IOException {
-        long added = commits.isEmpty()
-                ? 0
-                : put(
-                        notable + manifestName,
-                        CommitCodec.encode(new CommitCodec.Notable(summary.upperBound(), commits)));
-        return added + put(summaries + manifestName, CommitCodec.encode(summary));
-    }
-
-    private long put(String key, byte[] content) throws IOException {
-        return objects.putIfAbsent(key, content) ? content.length : 0;
+    public void put(String manifestName, CommitSummary summary, List<NotableCommit> commits) throws IOException {
+        if (!commits.isEmpty()) {
+            snapshots.put(
+                    notable + manifestName, CommitCodec.encode(new CommitCodec.Notable(summary.upperBound(), commits)));
+        }
+        snapshots.put(summaries + manifestName, CommitCodec.encode(summary));
     }
 
     /** Returns a manifest's summary, or empty if it has none. */
@@ -77,6 +76,19 @@ public final class CommitSummaries {
     /** Returns a manifest's summary. If it has none, the time at which it was made limits the times of its commits. */
     public CommitSummary of(Manifest manifest) throws IOException {
         return read(SnapshotStore.name(manifest)).orElseGet(() -> unseen(manifest));
+    }
+
+    /** Like {@link #of(Manifest)}. The result is empty if neither the summary nor the manifest can be read. */
+    public Optional<CommitSummary> of(String manifestName) throws IOException {
+        Optional<CommitSummary> summary = read(manifestName);
+        try {
+            return summary.isPresent()
+                    ? summary
+                    : Optional.of(unseen(snapshots.readHead(manifestName).manifest()));
+        } catch (FileNotFoundException | CorruptSnapshotException e) {
+            LOG.debug("a manifest has no commit time: name={}", manifestName, e);
+            return Optional.empty();
+        }
     }
 
     private static CommitSummary unseen(Manifest manifest) {
@@ -90,17 +102,7 @@ public final class CommitSummaries {
 
     /** No commit in the manifest is later than the result. It is empty if neither summary nor manifest can be read. */
     public Optional<Instant> upperBound(String manifestName) throws IOException {
-        Optional<CommitSummary> summary = read(manifestName);
-        if (summary.isPresent()) {
-            return summary.map(CommitSummary::upperBound);
-        }
-        try {
-            return Optional.of(
-                    unseen(snapshots.readHead(manifestName).manifest()).upperBound());
-        } catch (FileNotFoundException | CorruptSnapshotException e) {
-            LOG.debug("a manifest has no commit time: name={}", manifestName, e);
-            return Optional.empty();
-        }
+        return of(manifestName).map(CommitSummary::upperBound);
     }
 
     /**

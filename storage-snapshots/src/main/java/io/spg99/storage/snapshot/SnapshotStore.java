@@ -275,7 +275,7 @@ public final class SnapshotStore {
         return List.copyOf(all);
     }
 
-    /** The bytes of the layers, run tables and manifests that were stored through this instance. */
+    /** The bytes of the layers, run tables, manifests and commit summaries that were stored through this instance. */
     public long addedBytes() {
         return addedBytes.get();
     }
@@ -305,7 +305,7 @@ public final class SnapshotStore {
         addedBytes.addAndGet(content.length);
     }
 
-    private boolean put(String key, byte[] content) throws IOException {
+    boolean put(String key, byte[] content) throws IOException {
         boolean added = objects.putIfAbsent(key, content);
         addedBytes.addAndGet(added ? content.length : 0);
         return added;

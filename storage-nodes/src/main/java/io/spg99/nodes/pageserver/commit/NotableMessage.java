@@ -24,7 +24,7 @@ final class NotableMessage {
     static final String PREFIX = "spg99_notable";
 
     /** The library has the same two limits. */
-    static final int MOST_BYTES = 8192;
+    static final int MOST_BYTES = 4096;
 
     static final int MOST_CHANGES = 20;
 

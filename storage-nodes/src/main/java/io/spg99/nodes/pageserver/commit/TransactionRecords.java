@@ -2,12 +2,13 @@ package io.spg99.nodes.pageserver.commit;
 
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.wal.Lsn;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decodes the records that end transactions, and the logical messages of {@code spg99_notable}. It keeps only the first
@@ -41,16 +42,22 @@ final class TransactionRecords implements WalRecordWalker.Listener {
         /** The server has stopped or recovered, which ends every transaction that is not prepared. */
         default void restarted() {}
 
+        /** A checkpoint record, at which a snapshot can end. */
+        default void checkpointed() {}
+
         /** Follows each record of any kind. */
         default void passed(Lsn begin, Lsn end) {}
     }
 
     static final int NO_XID = 0;
 
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionRecords.class);
+
     private static final int RECORD_HEADER = 24;
 
     private static final int RM_XLOG = 0;
     private static final int XLOG_CHECKPOINT_SHUTDOWN = 0x00;
+    private static final int XLOG_CHECKPOINT_ONLINE = 0x10;
     private static final int XLOG_END_OF_RECOVERY = 0x90;
 
     private static final int RM_XACT = 1;
@@ -113,19 +120,25 @@ final class TransactionRecords implements WalRecordWalker.Listener {
         int info = header.get(16) & 0xF0;
         try {
             switch (manager(header)) {
-                case RM_XLOG -> {
-                    if (info == XLOG_CHECKPOINT_SHUTDOWN || info == XLOG_END_OF_RECOVERY) {
-                        events.restarted();
-                    }
-                }
+                case RM_XLOG -> server(info);
                 case RM_XACT -> transaction(header, info, begin);
                 case RM_LOGICAL_MESSAGE -> message(header);
                 default -> {}
             }
-        } catch (BufferUnderflowException expected) {
-            // The record is not what its header says. Redo decides whether it is valid, and snapshots must go on.
+        } catch (RuntimeException e) {
+            // Redo decides whether the record is valid. Snapshots must go on without what it says about commits.
+            LOG.warn("skipping a WAL record that cannot be decoded: lsn={} reason={}", begin, e.toString());
         }
         events.passed(begin, end);
+    }
+
+    private void server(int info) {
+        if (info == XLOG_CHECKPOINT_SHUTDOWN || info == XLOG_END_OF_RECOVERY) {
+            events.restarted();
+        }
+        if (info == XLOG_CHECKPOINT_SHUTDOWN || info == XLOG_CHECKPOINT_ONLINE) {
+            events.checkpointed();
+        }
     }
 
     private void transaction(ByteBuffer header, int info, Lsn begin) {

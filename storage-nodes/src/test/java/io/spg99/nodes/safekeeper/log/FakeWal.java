@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 
 /** Writes WAL as PostgreSQL would, with random content: pages, records across pages and segments, switches. */
-final class FakeWal {
+public final class FakeWal {
 
     static final int SEGMENT_SIZE = 1 << 16;
     static final long SYSTEM_IDENTIFIER = 0x7123456789abcdefL;
@@ -34,7 +34,7 @@ final class FakeWal {
     }
 
     /** WAL of generation 1 from a segment's start, with one record. */
-    static FakeWal begin() {
+    public static FakeWal begin() {
         Lsn start = new Lsn(3L * SEGMENT_SIZE);
         FakeWal wal = new FakeWal(start, WalHistory.of(1, start));
         wal.record(new byte[90], 0x10);
@@ -50,11 +50,11 @@ final class FakeWal {
         return branch;
     }
 
-    FakeWal branch(int generation) {
+    public FakeWal branch(int generation) {
         return branch(generation, end(), previous);
     }
 
-    FakeWal records(Random random, int count) {
+    public FakeWal records(Random random, int count) {
         for (int i = 0; i < count; i++) {
             int kind = random.nextInt(20);
             int length = kind == 0 ? random.nextInt(3 * 8192) : random.nextInt(200);
@@ -65,7 +65,7 @@ final class FakeWal {
         return this;
     }
 
-    FakeWal switchSegment() {
+    public FakeWal switchSegment() {
         record(new byte[0], WalRecordWalker.XLOG_SWITCH);
         while (end().offset(SEGMENT_SIZE) != 0) {
             out.write(0);
@@ -75,12 +75,16 @@ final class FakeWal {
     }
 
     void record(byte[] data, int info) {
+        record(0, info, 700, data);
+    }
+
+    public void record(int resourceManager, int info, int xid, byte[] data) {
         int length = WalRecordWalker.RECORD_HEADER + data.length;
         pageHeader(0);
         Lsn begin = end();
         ByteBuffer record = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        record.putInt(0, length).putInt(4, 700).putLong(8, previous.value());
-        record.put(16, (byte) info).put(17, (byte) 0);
+        record.putInt(0, length).putInt(4, xid).putLong(8, previous.value());
+        record.put(16, (byte) info).put(17, (byte) resourceManager);
         record.put(WalRecordWalker.RECORD_HEADER, data);
         CRC32C crc = new CRC32C();
         crc.update(data);
@@ -118,7 +122,7 @@ final class FakeWal {
         out.writeBytes(header.array());
     }
 
-    TimelineBase base() {
+    public TimelineBase base() {
         return new TimelineBase(
                 new TimelineId("00000000000000000000000000000001"),
                 SYSTEM_IDENTIFIER,
@@ -131,27 +135,27 @@ final class FakeWal {
         return start;
     }
 
-    Lsn end() {
+    public Lsn end() {
         return start.plus(out.size());
     }
 
-    Lsn previous() {
+    public Lsn previous() {
         return previous;
     }
 
-    WalHistory history() {
+    public WalHistory history() {
         return history;
     }
 
-    List<Lsn> recordEnds() {
+    public List<Lsn> recordEnds() {
         return recordEnds;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return out.toByteArray();
     }
 
-    ByteBuffer slice(Lsn from, Lsn to) {
+    public ByteBuffer slice(Lsn from, Lsn to) {
         if (written.length != out.size()) {
             written = bytes();
         }

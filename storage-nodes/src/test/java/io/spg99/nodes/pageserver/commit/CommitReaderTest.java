@@ -1,0 +1,139 @@
+package io.spg99.nodes.pageserver.commit;
+
+import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.nodes.pageserver.CommitReader;
+import io.spg99.nodes.safekeeper.log.FakeWal;
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalSupplier;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CommitReaderTest {
+
+    private FakeCommits commits = new FakeCommits(FakeWal.begin());
+    private final TimelineBase base = commits.wal.base();
+    private LocalObjectStore objects;
+    private WalArchive archive;
+    private CommitReader reader;
+
+    @BeforeEach
+    void open(@TempDir Path directory) throws IOException {
+        objects = new LocalObjectStore(directory);
+        archive = new WalArchive(objects, base.timeline(), base.segmentSize());
+        reader = new CommitReader(objects);
+    }
+
+    private void archiveUpTo(Lsn end) throws IOException {
+        archive.store(base, commits.wal.history(), end, true, WalSupplier.of(base.start(), commits.wal.bytes()));
+    }
+
+    private Commits archiveAndRead() throws IOException {
+        archiveUpTo(commits.wal.end());
+        return reader.read(base, Instant.EPOCH, Optional.empty(), 10);
+    }
+
+    /** Publishes a manifest at the end of the WAL, and returns its name. */
+    private String publish(Instant madeAt) throws IOException {
+        Lsn end = commits.wal.end();
+        Manifest manifest = new Manifest(
+                base.timeline(),
+                base.systemIdentifier(),
+                base.segmentSize(),
+                "image",
+                1,
+                end,
+                end,
+                madeAt.toEpochMilli(),
+                List.of(),
+                List.of(),
+                List.of());
+        new SnapshotStore(objects, base.timeline()).publish(manifest);
+        return SnapshotStore.name(manifest);
+    }
+
+    private static List<String> names(Commits found) {
+        return found.notable().stream()
+                .map(commit -> commit.changes().getFirst().name())
+                .toList();
+    }
+
+    @Test
+    void givenNoManifest_whenWalIsArchivedInPiecesAndGenerations_thenEachCompleteCommitIsListed() throws Exception {
+        assertEquals(new Commits(base.end(), Optional.empty(), List.of()), archiveAndRead());
+        commits.drop("a", 10);
+        Lsn second = commits.drop("b", 20);
+
+        archiveUpTo(second.plus(16));
+        assertEquals(List.of("a"), names(reader.read(base, Instant.EPOCH, Optional.empty(), 10)));
+        assertEquals(List.of("b", "a"), names(archiveAndRead()));
+
+        commits = new FakeCommits(commits.wal.branch(2).switchSegment());
+        commits.drop("c", 30);
+        Commits found = archiveAndRead();
+        assertEquals(List.of("c", "b", "a"), names(found));
+        assertEquals(commits.wal.end(), found.end());
+        assertEquals(Optional.of(time(30)), found.lastCommitAt());
+    }
+
+    @Test
+    void givenWalThatWasRead_whenAskedAgain_thenOnlyTheNewWalIsRead() throws Exception {
+        commits.drop("a", 10);
+        commits.wal.switchSegment();
+        archiveAndRead();
+        archive.deleteBefore(commits.wal.end());
+        commits.drop("b", 20);
+
+        assertEquals(List.of("b", "a"), names(archiveAndRead()));
+    }
+
+    @Test
+    void givenASummaryAndDeletedWal_whenPagedAndLimitedInTime_thenStoredAndRecentCommitsAreOneList() throws Exception {
+        commits.drop("a", 10);
+        Lsn b = commits.drop("b", 20);
+        commits.wal.switchSegment();
+        Commits early = archiveAndRead();
+        new CommitSummaries(objects, base.timeline())
+                .put(
+                        publish(time(25)),
+                        new CommitSummary(early.lastCommitAt(), Instant.EPOCH, List.of()),
+                        early.notable());
+        archive.deleteBefore(commits.wal.end());
+        assertEquals(early, archiveAndRead());
+        commits.drop("c", 30);
+        Lsn d = commits.drop("d", 40);
+
+        assertEquals(List.of("d", "c", "b", "a"), names(archiveAndRead()));
+        assertEquals(List.of("c", "b"), names(reader.read(base, Instant.EPOCH, Optional.of(d), 2)));
+        assertEquals(List.of("a"), names(reader.read(base, Instant.EPOCH, Optional.of(b), 2)));
+        assertEquals(List.of("d", "c", "b"), names(reader.read(base, time(20), Optional.empty(), 10)));
+        assertEquals(List.of("d"), names(reader.read(base, time(31), Optional.empty(), 10)));
+    }
+
+    @Test
+    void givenAFirstManifestWithoutASummary_whenACommitFollows_thenItsTimeIsTheLatest() throws Exception {
+        publish(time(5));
+        assertEquals(Optional.empty(), archiveAndRead().lastCommitAt());
+        commits.drop("a", 10);
+
+        Commits found = archiveAndRead();
+
+        assertEquals(Optional.of(time(10)), found.lastCommitAt());
+        assertEquals(List.of("a"), names(found));
+    }
+}

@@ -1,0 +1,82 @@
+package io.spg99.nodes.pageserver.commit;
+
+import io.spg99.nodes.safekeeper.log.FakeWal;
+import io.spg99.storage.wal.Lsn;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+
+/** Adds the records of transactions to fake WAL. Times are seconds since PostgreSQL's epoch. */
+final class FakeCommits {
+
+    final FakeWal wal;
+
+    FakeCommits(FakeWal wal) {
+        this.wal = wal;
+    }
+
+    static Instant time(long second) {
+        return Instant.parse("2000-01-01T00:00:00Z").plusSeconds(second);
+    }
+
+    static String message(String kind, String name, String rows) {
+        return String.join("\0", "1", "app", "0", kind, "table", name, rows, "");
+    }
+
+    /** Returns where the commit record begins. */
+    Lsn commit(int xid, long second) {
+        return add(1, 0x00, xid, buffer(8).putLong(second * 1_000_000));
+    }
+
+    /** @param lists how many bytes lie between the record's flags and the xid */
+    Lsn commitPrepared(int xid, long second, int lists) {
+        return add(
+                1,
+                0xB0,
+                0,
+                buffer(16 + lists).putLong(second * 1_000_000).putInt(1 << 4).putInt(12 + lists, xid));
+    }
+
+    void prepare(int xid) {
+        add(1, 0x10, xid, buffer(72));
+    }
+
+    void note(int xid, String message) {
+        note(xid, message.getBytes(StandardCharsets.UTF_8));
+    }
+
+    void note(int xid, byte[] message) {
+        byte[] prefix = "spg99_notable\0".getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer data = buffer(24 + prefix.length + message.length).putInt(5).putInt(1);
+        add(
+                21,
+                0,
+                xid,
+                data.putLong(prefix.length).putLong(message.length).put(prefix).put(message));
+    }
+
+    /** Commits a transaction that drops a table. */
+    Lsn drop(String name, long second) {
+        note(9, message("drop", name, ""));
+        return commit(9, second);
+    }
+
+    private Lsn add(int manager, int info, int xid, ByteBuffer main) {
+        int length = main.capacity();
+        byte[] data = new byte[(length < 256 ? 2 : 5) + length];
+        ByteBuffer out = ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN);
+        if (length < 256) {
+            out.put((byte) 255).put((byte) length);
+        } else {
+            out.put((byte) 254).putInt(length);
+        }
+        out.put(main.clear());
+        wal.record(manager, info, xid, data);
+        return wal.previous();
+    }
+
+    private static ByteBuffer buffer(int length) {
+        return ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    }
+}

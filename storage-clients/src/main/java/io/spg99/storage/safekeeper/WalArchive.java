@@ -96,6 +96,15 @@ public final class WalArchive {
         }
     }
 
+    /** Returns the end of the stored WAL that follows a position without a gap, for a caller that has no base. */
+    public Lsn endFrom(Lsn position) throws IOException {
+        ArchiveListing listing = objects.list();
+        TimelineBase anyBase = new TimelineBase(layout.timeline(), 0, layout.segmentSize(), Lsn.ZERO, new byte[0]);
+        return position.isBefore(listing.deletedBefore())
+                ? position
+                : listing.endFrom(objects.readHistory(anyBase, listing.newestGeneration()), position);
+    }
+
     /**
      * Reads {@code [from, to)} from object storage alone.
      *

@@ -102,10 +102,15 @@ public final class Collector {
         new WalArchive(objects, base.timeline(), base.segmentSize(), parallel).deleteBefore(needed.walFrom());
         if (!needed.onImage()) {
             Lsn oldest = needed.manifests().readable().getFirst().end();
-            new CommitSummaries(objects, base.timeline(), parallel)
+            summaries(base.timeline())
                     .deleteBefore(
                             Lsn.min(oldest, needed.pinned().pin().walFrom().orElse(oldest)));
         }
+    }
+
+    /** Returns a timeline's summaries, which make no more requests at once than this collector does. */
+    CommitSummaries summaries(TimelineId timeline) {
+        return new CommitSummaries(objects, timeline, parallel);
     }
 
     private static Retained retained(TimelineBase base, SnapshotStore store, Needed needed, NextCollection next)
@@ -157,7 +162,7 @@ public final class Collector {
 
     private void sweep(TimelineId timeline) throws IOException {
         // A writer that began before the deletion has ended by the time at which the marker is old.
-        boolean old = deleted.isOld(timeline);
+        boolean old = DeletedTimelines.isOld(objects, timeline, clock.instant());
         Pins.Pinned pinned = finish(timeline);
         if (old && pinned.children().isEmpty()) {
             deleted.forgetIfEmpty(timeline);

@@ -24,7 +24,7 @@ import java.util.List;
 final class DeletedTimelines {
 
     /** For this long, sweeps remove what a compute, a redo worker or a seal still writes for a deleted timeline. */
-    static final Duration LATE_WRITES = Duration.ofHours(1);
+    private static final Duration LATE_WRITES = Duration.ofHours(1);
 
     private static final int LONGEST_MARKER = 64;
 
@@ -81,10 +81,10 @@ final class DeletedTimelines {
     }
 
     /** Returns true if no writer can be left. A marker that cannot be read counts as old. */
-    boolean isOld(TimelineId timeline) throws IOException {
+    static boolean isOld(ObjectStore objects, TimelineId timeline, Instant now) throws IOException {
         try (InputStream in = objects.open(Pins.DELETED + timeline)) {
             Instant deletedAt = Instant.parse(new String(in.readNBytes(LONGEST_MARKER), US_ASCII));
-            return deletedAt.plus(LATE_WRITES).isBefore(clock.instant());
+            return deletedAt.plus(LATE_WRITES).isBefore(now);
         } catch (FileNotFoundException | DateTimeParseException e) {
             return true;
         }

@@ -160,7 +160,7 @@ public final class SealProtocol {
         Optional<Instant> time = request.cut().time();
         while (!candidates.isEmpty()) {
             Optional<String> name = time.isPresent()
-                    ? new CommitSummaries(objects, source.timeline()).newestUpTo(time.get(), candidates)
+                    ? collector.summaries(source.timeline()).newestUpTo(time.get(), candidates)
                     : Optional.of(candidates.getLast());
             if (name.isEmpty()) {
                 break;

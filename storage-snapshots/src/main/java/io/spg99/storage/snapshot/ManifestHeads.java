@@ -36,10 +36,16 @@ public final class ManifestHeads {
     private static final int ATTEMPTS = 5;
 
     /** @param objects the layers and run tables that the manifest names, whoever owns them */
-    public record Head(String name, Lsn walStart, long madeAtMillis, List<StoredObject> objects) {
+    public record Head(String name, int segmentSize, Lsn walStart, long madeAtMillis, List<StoredObject> objects) {
 
         public Lsn end() {
             return SnapshotStore.endOf(name);
+        }
+
+        /** Returns whether thinning keeps this manifest, which follows the given one. */
+        public boolean isMilestoneAfter(Head before) {
+            return !ManifestRetention.sameWal(before.name, name)
+                    || ManifestRetention.hour(before) != ManifestRetention.hour(this);
         }
     }
 
@@ -118,7 +124,12 @@ public final class ManifestHeads {
             return new Found(
                     name,
                     true,
-                    Optional.of(new Head(name, manifest.walStart(), manifest.madeAtMillis(), List.copyOf(objects))));
+                    Optional.of(new Head(
+                            name,
+                            manifest.segmentSize(),
+                            manifest.walStart(),
+                            manifest.madeAtMillis(),
+                            List.copyOf(objects))));
         } catch (CorruptSnapshotException e) {
             LOG.error("no layers and no WAL are deleted while a manifest is damaged: {}", e.getMessage());
             return new Found(name, true, Optional.empty());

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ManifestRetention {
 
     /** The longest replay of a seal, apart from the WAL of one snapshot. */
-    static final long WAL_BETWEEN_MILESTONES = 128L << 20;
+    private static final long WAL_BETWEEN_MILESTONES = 128L << 20;
 
     /** Without this limit, a database that writes little would keep deleted data for weeks beyond its window. */
     private static final long MILLIS_BETWEEN_MILESTONES = Duration.ofHours(1).toMillis();
@@ -52,19 +52,19 @@ final class ManifestRetention {
         Head before = null;
         for (Head head : listing.readable()) {
             heads.put(head.name(), head);
-            if (before == null || !sameWal(before.name(), head.name()) || hour(before) != hour(head)) {
+            if (before == null || head.isMilestoneAfter(before)) {
                 milestones.add(head.name());
             }
             before = head;
         }
     }
 
-    private static boolean sameWal(String name, String other) {
+    static boolean sameWal(String name, String other) {
         return SnapshotStore.endOf(name).value() / WAL_BETWEEN_MILESTONES
                 == SnapshotStore.endOf(other).value() / WAL_BETWEEN_MILESTONES;
     }
 
-    private static long hour(Head head) {
+    static long hour(Head head) {
         return head.madeAtMillis() / MILLIS_BETWEEN_MILESTONES;
     }
 

@@ -117,7 +117,7 @@ public final class SnapshotStore {
     }
 
     /** The names of manifests that follow a prefix in the keys of objects, oldest first. */
-    List<String> namesBelow(String prefix) throws IOException {
+    public List<String> namesBelow(String prefix) throws IOException {
         return objects.list(prefix).stream()
                 .map(key -> key.substring(prefix.length()))
                 .filter(name -> NAME.matcher(name).matches())

@@ -31,6 +31,7 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
 import java.time.Duration;
@@ -66,6 +67,9 @@ final class ComputeRole {
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
 
+    /** There is one for the node, so that all its actors see the same {@link SystemTimeline#recovery}. */
+    private final SystemTimeline systemTimeline;
+
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
 
@@ -73,6 +77,8 @@ final class ComputeRole {
         this.node = node;
         this.discovery = discovery;
         this.storage = node.resources().storage();
+        this.systemTimeline =
+                new SystemTimeline(storage.objects(), node.settings().secrets().systemTimeline());
         this.services = startServices();
     }
 
@@ -87,8 +93,7 @@ final class ComputeRole {
                 node.system(),
                 services,
                 new SystemDatabase.Surroundings(
-                        new SystemTimeline(
-                                storage.objects(), node.settings().secrets().systemTimeline()),
+                        systemTimeline,
                         timeline -> new Base(
                                 storage.images().ensure(), storage.images().newBase(timeline)),
                         discovery.safekeepers(),
@@ -119,7 +124,12 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
-                        storage.objects(),
+                        // The Pageservers' sweeps finish a deletion that concerns a parent or a child.
+                        new Collector(
+                                storage.objects(),
+                                config.getDuration("spg99.pageserver.retention"),
+                                Clock.systemUTC(),
+                                () -> false),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),

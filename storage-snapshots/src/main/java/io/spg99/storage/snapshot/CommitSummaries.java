@@ -42,13 +42,24 @@ public final class CommitSummaries {
     private final SnapshotStore snapshots;
     private final String summaries;
     private final String notable;
+    private final int parallel;
 
     public CommitSummaries(ObjectStore objects, TimelineId timeline) {
-        this(new SnapshotStore(objects, timeline));
+        this(objects, timeline, PARALLEL);
+    }
+
+    /** @param parallel the most requests at once of a search or a deletion */
+    public CommitSummaries(ObjectStore objects, TimelineId timeline, int parallel) {
+        this(new SnapshotStore(objects, timeline), parallel);
     }
 
     /** What it stores counts in the store's {@link SnapshotStore#addedBytes}. */
     public CommitSummaries(SnapshotStore snapshots) {
+        this(snapshots, PARALLEL);
+    }
+
+    private CommitSummaries(SnapshotStore snapshots, int parallel) {
+        this.parallel = parallel;
         this.objects = snapshots.objects();
         this.snapshots = snapshots;
         this.summaries = "timelines/" + snapshots.timeline() + "/commits/summaries/";
@@ -95,11 +106,6 @@ public final class CommitSummaries {
         return CommitSummary.unseen(Instant.ofEpochMilli(manifest.madeAtMillis()));
     }
 
-    /** The time of the latest commit in a manifest; empty if it has no commit, or if the time is not known. */
-    public Optional<Instant> latestCommit(String manifestName) throws IOException {
-        return read(manifestName).flatMap(CommitSummary::latestCommit);
-    }
-
     /** No commit in the manifest is later than the result. It is empty if neither summary nor manifest can be read. */
     public Optional<Instant> upperBound(String manifestName) throws IOException {
         return of(manifestName).map(CommitSummary::upperBound);
@@ -117,7 +123,7 @@ public final class CommitSummaries {
         List<String> open = manifestNames;
         while (!open.isEmpty()) {
             List<String> probes = spread(open);
-            List<Optional<Instant>> bounds = Parallel.map(probes, PARALLEL, this::upperBound);
+            List<Optional<Instant>> bounds = Parallel.map(probes, parallel, this::upperBound);
             int from = 0;
             int to = open.size();
             for (int i = probes.size() - 1; i >= 0 && from == 0; i--) {
@@ -192,7 +198,7 @@ public final class CommitSummaries {
         names(notable).stream()
                 .filter(name -> !SnapshotStore.endOf(name).isAfter(position))
                 .forEach(name -> keys.add(notable + name));
-        Parallel.map(keys, PARALLEL, key -> {
+        Parallel.map(keys, parallel, key -> {
             objects.delete(key);
             return key;
         });

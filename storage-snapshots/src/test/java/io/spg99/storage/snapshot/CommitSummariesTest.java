@@ -202,8 +202,8 @@ class CommitSummariesTest {
         assertEquals(Optional.of(name(10)), summaries.newestUpTo(second(29), names));
         assertEquals(Optional.of(name(30)), summaries.newestUpTo(second(64), names));
         assertEquals(Optional.of(name(50)), summaries.newestUpTo(second(65), names));
-        assertEquals(Optional.empty(), summaries.latestCommit(name(50)));
-        assertEquals(Optional.of(second(30)), summaries.latestCommit(name(30)));
+        assertEquals(Optional.of(CommitSummary.unseen(second(65))), summaries.of(name(50)));
+        assertEquals(Optional.of(second(30)), summaries.upperBound(name(30)));
     }
 
     @Test
@@ -233,7 +233,7 @@ class CommitSummariesTest {
         summaries.deleteBefore(new Lsn(20));
 
         assertEquals(Optional.empty(), summaries.read(name(10)));
-        assertEquals(Optional.of(second(20)), summaries.latestCommit(name(20)));
+        assertEquals(Optional.of(second(20)), summaries.upperBound(name(20)));
         assertEquals(List.of(25), listed(0, 1000, 10));
     }
 }

@@ -236,8 +236,8 @@ class NotableLibraryTest {
 
     @Test
     void givenMoreDropsThanFit_whenTheyCommitPrepared_thenTheSchemaIsFirstAndTheRestIsCounted() throws Exception {
-        run(
-                "DO 'BEGIN FOR i IN 1..600 LOOP EXECUTE format(''CREATE TABLE %I ()'', i || repeat(''\"'', 60)); END LOOP; END'");
+        run("DO 'BEGIN FOR i IN 1..600 LOOP"
+                + " EXECUTE format(''CREATE TABLE %I ()'', i || repeat(''\"'', 60)); END LOOP; END'");
         run("DROP TABLE t, few, p");
         run("BEGIN; DROP SCHEMA s CASCADE; PREPARE TRANSACTION 'x'", "COMMIT PREPARED 'x'");
 

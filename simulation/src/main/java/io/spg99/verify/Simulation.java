@@ -52,7 +52,10 @@ final class Simulation {
     /** The journal of the Database actor. */
     private boolean created;
 
-    private int lastGeneration = TimelineBase.CREATION;
+    /** The number before the timeline's first. After a restore it is higher than that of the creation. */
+    private final int numberAtStart;
+
+    private int lastGeneration;
     private @Nullable OwnerSim incumbent;
 
     // What this seed is like.
@@ -102,6 +105,8 @@ final class Simulation {
 
     private Simulation(long seed, Trace trace) {
         this.scheduler = new Scheduler(seed, trace);
+        this.numberAtStart = seed % 3 == 0 ? 40 : TimelineBase.CREATION;
+        this.lastGeneration = numberAtStart;
         this.logger = trace.logger(scheduler);
         this.network = new Network(scheduler, coverage);
         GenerationWal creation = GenerationWal.creation(scheduler.random().split());
@@ -361,8 +366,7 @@ final class Simulation {
     /** What the journal says to a new owner: the highest number ever used, or one of those before it. */
     int journaled() {
         return restoring
-                ? (int) scheduler.between(
-                        Math.max(TimelineBase.CREATION, lastGeneration - MOST_FORGOTTEN), lastGeneration)
+                ? (int) scheduler.between(Math.max(numberAtStart, lastGeneration - MOST_FORGOTTEN), lastGeneration)
                 : lastGeneration;
     }
 
@@ -371,6 +375,10 @@ final class Simulation {
         int next = (restoring ? journaled : Math.max(journaled, lastGeneration)) + 1;
         lastGeneration = Math.max(lastGeneration, next);
         return next;
+    }
+
+    boolean isFirst(int generation) {
+        return generation == numberAtStart + 1;
     }
 
     boolean hasOtherOwner(OwnerSim owner) {

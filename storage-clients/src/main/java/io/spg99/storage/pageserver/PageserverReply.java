@@ -16,12 +16,14 @@ public sealed interface PageserverReply extends StorageMessage {
      * @param horizon     start of the first WAL segment that a start on it needs; everything before that is archived
      * @param storedBytes what object storage holds of the timeline, archived WAL included
      * @param liveBytes   the part of that which the snapshot's layers take; older nodes do not send it
+     * @param sharedBytes the size of the snapshot's layers that belong to other timelines
      */
-    record Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes, Optional<Long> liveBytes)
+    record Snapshot(
+            TimelineId timeline, Lsn end, Lsn horizon, long storedBytes, Optional<Long> liveBytes, long sharedBytes)
             implements PageserverReply {
 
         public Snapshot(TimelineId timeline, Lsn end, Lsn horizon, long storedBytes) {
-            this(timeline, end, horizon, storedBytes, Optional.empty());
+            this(timeline, end, horizon, storedBytes, Optional.empty(), 0);
         }
     }
 

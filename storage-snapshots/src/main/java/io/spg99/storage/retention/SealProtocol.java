@@ -166,7 +166,7 @@ public final class SealProtocol {
         Optional<Instant> time = request.cut().time();
         while (!candidates.isEmpty()) {
             Optional<String> name = time.isPresent()
-                    ? new CommitSummaries(objects, source.timeline()).newestUpTo(time.get(), candidates)
+                    ? collector.summaries(source.timeline()).newestUpTo(time.get(), candidates)
                     : Optional.of(candidates.getLast());
             if (name.isEmpty()) {
                 break;
@@ -248,7 +248,10 @@ public final class SealProtocol {
         // A later manifest proves that the first was published. The collector may have deleted it since.
         boolean publishes = names.stream().allMatch(name::equals);
         if (publishes) {
-            Future<?> summary = start(() -> new CommitSummaries(objects, child).put(name, summary(origin), List.of()));
+            Future<?> summary = start(() -> {
+                new CommitSummaries(objects, child).put(name, summary(origin), List.of());
+                return name;
+            });
             snapshots.publishFirst(first);
             Blocking.await(summary);
         }

@@ -117,7 +117,7 @@ public final class SnapshotStore {
     }
 
     /** The names of manifests that follow a prefix in the keys of objects, oldest first. */
-    List<String> namesBelow(String prefix) throws IOException {
+    public List<String> namesBelow(String prefix) throws IOException {
         return objects.list(prefix).stream()
                 .map(key -> key.substring(prefix.length()))
                 .filter(name -> NAME.matcher(name).matches())
@@ -339,7 +339,7 @@ public final class SnapshotStore {
         return List.copyOf(all);
     }
 
-    /** The bytes of the layers, run tables and manifests that were stored through this instance. */
+    /** The bytes of the layers, run tables, manifests and commit summaries that were stored through this instance. */
     public long addedBytes() {
         return addedBytes.get();
     }
@@ -386,7 +386,7 @@ public final class SnapshotStore {
         addedBytes.addAndGet(content.length);
     }
 
-    private boolean put(String key, byte[] content) throws IOException {
+    boolean put(String key, byte[] content) throws IOException {
         boolean added = objects.putIfAbsent(key, content);
         addedBytes.addAndGet(added ? content.length : 0);
         return added;

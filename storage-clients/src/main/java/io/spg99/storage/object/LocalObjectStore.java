@@ -91,7 +91,7 @@ public final class LocalObjectStore implements ObjectStore {
         Path target = path(key);
         Path directory = parent(target);
         if (Files.exists(target)) {
-            DurableFiles.syncDirectory(directory);
+            syncUnlessRemoved(directory);
             return false;
         }
         Path file = temporary.resolve(UUID.randomUUID().toString());
@@ -114,7 +114,8 @@ public final class LocalObjectStore implements ObjectStore {
                 // Also when somebody else was first: what we say exists must be durable.
                 DurableFiles.syncDirectory(directory);
                 return created;
-            } catch (NoSuchFileException e) {
+            } catch (NoSuchFileException | FileAlreadyExistsException e) {
+                // The second one is for a directory that another caller made and that is gone again.
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -229,8 +230,16 @@ public final class LocalObjectStore implements ObjectStore {
     public void delete(String key) throws IOException {
         Path file = path(key);
         if (Files.deleteIfExists(file)) {
-            DurableFiles.syncDirectory(parent(file));
+            syncUnlessRemoved(parent(file));
             removeIfEmpty(parent(file));
+        }
+    }
+
+    private static void syncUnlessRemoved(Path directory) throws IOException {
+        try {
+            DurableFiles.syncDirectory(directory);
+        } catch (NoSuchFileException e) {
+            // Another caller has deleted its last object, and synced it before it removed it.
         }
     }
 

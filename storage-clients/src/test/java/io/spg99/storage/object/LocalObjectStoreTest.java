@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.thread.Parallel;
+import io.spg99.testing.rules.Rounds;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,6 +86,21 @@ class LocalObjectStoreTest {
 
         assertFalse(Files.exists(abandoned));
         assertTrue(Files.exists(held));
+    }
+
+    @Test
+    void givenAllObjectsOfADirectory_whenDeletedInParallel_thenNoCallFails() throws IOException {
+        List<String> keys =
+                Stream.of("a", "b", "c", "d").map("timelines/a/tail/"::concat).toList();
+        for (int round = 0; round < Rounds.of(20, 2_000); round++) {
+            Parallel.map(keys, keys.size(), key -> store.putIfAbsent(key, new byte[] {1}));
+            Parallel.map(keys, keys.size(), key -> {
+                store.delete(key);
+                return key;
+            });
+        }
+
+        assertEquals(List.of(), store.list(""));
     }
 
     @Test

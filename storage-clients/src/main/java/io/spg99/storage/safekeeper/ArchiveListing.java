@@ -47,6 +47,11 @@ final class ArchiveListing {
         return bySegment.values().stream().flatMap(List::stream);
     }
 
+    /** The segments and tails from the begin marker on. */
+    Stream<ArchivedWal> keptWal() {
+        return wal().filter(wal -> !wal.from().isBefore(deletedBefore()));
+    }
+
     /** The tails, ordered by their beginning. */
     List<ArchivedWal> tails() {
         return wal().filter(wal -> wal.kind() == Kind.TAIL).toList();
@@ -78,10 +83,7 @@ final class ArchiveListing {
      * the history file of a generation that never wrote, and the one before it may have gone on beyond its beginning.
      */
     WalHistory withoutUnusedGenerations(WalHistory history) {
-        int newest = wal().filter(wal -> !wal.from().isBefore(deletedBefore()))
-                .mapToInt(ArchivedWal::generation)
-                .max()
-                .orElse(Integer.MAX_VALUE);
+        int newest = keptWal().mapToInt(ArchivedWal::generation).max().orElse(Integer.MAX_VALUE);
         return new WalHistory(history.terms().stream()
                 .filter(term -> term.generation() <= newest)
                 .toList());

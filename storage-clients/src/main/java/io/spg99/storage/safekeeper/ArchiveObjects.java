@@ -28,7 +28,7 @@ import java.util.List;
  */
 record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) {
 
-    /** The fastest regular level. Higher ones save little on WAL, and take the CPU from a bulk load. */
+    /** The fastest regular level. On WAL, levels 3 and 6 are several times slower and save next to nothing. */
     private static final int LEVEL = 1;
 
     /**

@@ -21,7 +21,7 @@ final class ArchiveReader implements WalSink {
     private static final int RAW_PART = 4 << 20;
 
     /** Parts are added to a round of requests until they have this much WAL. */
-    private static final int ROUND_BYTES = 48 << 20;
+    private static final int ROUND_BYTES = 32 << 20;
 
     private static final int ROUND_PARTS = 16;
 

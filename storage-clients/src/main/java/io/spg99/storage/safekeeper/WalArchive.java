@@ -62,11 +62,6 @@ public final class WalArchive {
         return layout.walPrefix();
     }
 
-    /** The prefixes of all objects of the archive. */
-    public List<String> prefixes() {
-        return List.of(layout.tailPrefix(), layout.walPrefix(), layout.beginPrefix());
-    }
-
     /** The key of a raw segment of {@code history}. That of a compressed one also has the suffix {@code .zst}. */
     public String key(WalHistory history, long segment) {
         return layout.rawKey(history, segment);
@@ -81,7 +76,7 @@ public final class WalArchive {
     /** Returns the end of the WAL that follows {@link #begin} without a gap. The base's first WAL counts as stored. */
     public End end(TimelineBase base) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            ArchiveListing listing = objects.list();
+            ArchiveListing listing = listWithLineage();
             try {
                 WalHistory history =
                         listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
@@ -94,6 +89,17 @@ public final class WalArchive {
                 }
             }
         }
+    }
+
+    /** A begin marker that has passed all listed WAL may be newer than the listed history file too. */
+    private ArchiveListing listWithLineage() throws IOException {
+        Lsn marker = Lsn.ZERO;
+        ArchiveListing listing = objects.list();
+        while (listing.keptWal().findAny().isEmpty() && listing.deletedBefore().isAfter(marker)) {
+            marker = listing.deletedBefore();
+            listing = objects.list();
+        }
+        return listing;
     }
 
     /**

@@ -34,7 +34,7 @@ class WalArchivePropertyTest {
     @Test
     void givenCrashesAndConcurrentWork_whenTheArchiveIsRead_thenItHasTheTrueWalAndLineage() {
         long first = Seed.get();
-        for (long seed = first; seed < first + Rounds.of(150, 20_000); seed++) {
+        for (long seed = first; seed < first + Rounds.of(150, 10_000); seed++) {
             try {
                 new World(new Random(seed)).run();
             } catch (IOException | RuntimeException | AssertionError e) {

@@ -115,8 +115,11 @@ class WalArchiveTest {
         Map<String, String> golden = Map.of(
                 "wal-begin/0000000000000800", "",
                 "wal/000000050000000000000002.zst", "28b52ffd044875000038030405060701020100f6551523254ab4e2",
-                "wal/00000005.history", "3109302f343039096e65772067656e65726174696f6e0a" + "3209302f383634096e65772067656e65726174696f6e0a",
-                "tail/0000000000000C00-0000000000000C14-00000005", "28b52ffd04486d0000380607080203040501003a8a11f10a40a2");
+                "wal/00000005.history",
+                        "3109302f343039096e65772067656e65726174696f6e0a"
+                                + "3209302f383634096e65772067656e65726174696f6e0a",
+                "tail/0000000000000C00-0000000000000C14-00000005",
+                        "28b52ffd04486d0000380607080203040501003a8a11f10a40a2");
         golden.forEach(
                 (name, hex) -> bucket.objects.put(ROOT + name, HexFormat.of().parseHex(hex)));
         WalHistory history = HISTORY.append(5, at(2, 100));
@@ -200,7 +203,7 @@ class WalArchiveTest {
         bucket.delete(archive.key(HISTORY, 4));
         assertEquals(BASE.end(), archive.end(BASE).end());
         FileNotFoundException gap = assertThrows(FileNotFoundException.class, () -> read(HISTORY, at(2, 0), at(6, 0)));
-        assertTrue(gap.getMessage().contains("missing_from=" + at(4, 0)), gap.getMessage());
+        assertTrue(gap.toString().contains("missing_from=" + at(4, 0)), gap.getMessage());
 
         store(HISTORY, at(5, 3));
 
@@ -218,6 +221,21 @@ class WalArchiveTest {
         assertEquals(new WalArchive.End(HISTORY, at(5, 0)), archive.end(BASE));
         archive.removeSuperseded();
         assertEquals(List.of("wal-begin/0000000000001400", "wal/00000002.history"), names());
+    }
+
+    @Test
+    void givenNewWalThatIsDeletedDuringAListing_whenTheEndIsRead_thenItHasTheNewLineage() throws IOException {
+        WalHistory history = HISTORY.append(3, at(1, 50));
+        store(HISTORY, at(1, 50));
+        bucket.watcher = (request, key) -> {
+            if (key.endsWith("/wal-begin/")) {
+                bucket.watcher = (laterRequest, laterKey) -> {};
+                store(history, at(2, 0));
+                archive.deleteBefore(at(2, 0));
+            }
+        };
+
+        assertEquals(new WalArchive.End(history, at(2, 0)), archive.end(BASE));
     }
 
     @Test
@@ -266,13 +284,13 @@ class WalArchiveTest {
                 try {
                     assertReads(HISTORY, at(1, 100), at(2, 100));
                 } catch (IOException e) {
-                    assertTrue(e.getMessage().contains(object.key()), e.toString());
+                    assertTrue(e.toString().contains(object.key()), e.toString());
                 }
             }
             for (int length = 0; length < sound.length; length++) {
                 bucket.objects.put(object.key(), Arrays.copyOf(sound, length));
                 IOException e = assertThrows(IOException.class, () -> read(HISTORY, at(1, 100), at(2, 100)));
-                assertTrue(e.getMessage().contains(object.key()), e.toString());
+                assertTrue(e.toString().contains(object.key()), e.toString());
             }
             bucket.objects.put(object.key(), sound);
         }
@@ -293,7 +311,7 @@ class WalArchiveTest {
             try {
                 assertEquals(BASE.start(), archive.end(BASE).history().begin());
             } catch (IOException e) {
-                assertTrue(e.getMessage().contains(key), e.toString());
+                assertTrue(e.toString().contains(key), e.toString());
             }
         }
     }

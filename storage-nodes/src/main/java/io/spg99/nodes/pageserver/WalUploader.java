@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 public final class WalUploader {
 
     /** Of all timelines together. It limits the memory and the CPU that a bulk load takes. Tails do not wait for it. */
-    private static final int SEGMENTS_AT_ONCE = 4;
+    private static final int SEGMENTS_AT_ONCE = 8;
 
     /** A timeline that is dropped from memory costs a listing at its next call. */
     private static final int MOST_TIMELINES = 10_000;

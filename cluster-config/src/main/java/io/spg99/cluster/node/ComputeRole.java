@@ -86,7 +86,8 @@ final class ComputeRole {
         this.discovery = discovery;
         this.storage = node.resources().storage();
         this.gate = gate;
-        this.histories = new HistoryClient(discovery.pageservers(), node.system().scheduler());
+        this.histories =
+                new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
         this.systemTimeline =
                 new SystemTimeline(storage.objects(), node.settings().secrets().systemTimeline());
@@ -118,18 +119,28 @@ final class ComputeRole {
         wait.until(recovery, "Waiting for object storage.");
         return ShardedDatabases.host(
                 node.system(),
-                services.with(catalog.databases(), new ColdStarts(node.resources().meters()), usage).with(history(recovery.join())));
+                services.with(
+                                catalog.databases(),
+                                new ColdStarts(node.resources().meters()),
+                                usage)
+                        .with(history(recovery.join())));
     }
 
     private CompletableFuture<Integer> readRecovery() {
         Executor blocking = node.resources().blocking();
-        return Blocking.run(blocking, systemTimeline::recovery).exceptionallyComposeAsync(failure -> {
-                    if (node.system().getWhenTerminated().toCompletableFuture().isDone()) {
-                        return CompletableFuture.failedFuture(failure);
-                    }
-                    LOG.warn("cannot read object storage, will retry: reason={}", failure.getMessage());
-                    return readRecovery();
-                }, CompletableFuture.delayedExecutor(BUCKET_RETRY.toMillis(), TimeUnit.MILLISECONDS));
+        return Blocking.run(blocking, systemTimeline::recovery)
+                .exceptionallyComposeAsync(
+                        failure -> {
+                            if (node.system()
+                                    .getWhenTerminated()
+                                    .toCompletableFuture()
+                                    .isDone()) {
+                                return CompletableFuture.failedFuture(failure);
+                            }
+                            LOG.warn("cannot read object storage, will retry: reason={}", failure.getMessage());
+                            return readRecovery();
+                        },
+                        CompletableFuture.delayedExecutor(BUCKET_RETRY.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private HistoryServices history(int recovery) {
@@ -164,9 +175,10 @@ final class ComputeRole {
                 node.settings().name(),
                 DatabaseTimings.from(config),
                 HandoffTimings.from(config),
-                AutoscalerSettings.from(config), Clock.systemUTC(),
-// The system database gets the timeline of the last recovery from its singleton.
-Optional.of(history(0)));
+                AutoscalerSettings.from(config),
+                Clock.systemUTC(),
+                // The system database gets the timeline of the last recovery from its singleton.
+                Optional.of(history(0)));
     }
 
     private Placement startPlacement(ComputeNode compute) {

@@ -21,7 +21,8 @@ record HistoryGate(Supplier<ManifestFormat> manifests) {
     /** Returns the reason, for users, if no branch or restore may be made now. */
     Optional<String> whyNoSeals() {
         return manifests.get() == ManifestFormat.VERSION_1
-                ? Optional.of("branches and restores are not available until the upgrade is complete: upgrade the nodes that 'spg99 nodes' lists with an older version, and remove the setting spg99.pageserver.max-manifest-version")
+                ? Optional.of(
+                        "branches and restores are not available until the upgrade is complete: upgrade the nodes that 'spg99 nodes' lists with an older version, and remove the setting spg99.pageserver.max-manifest-version")
                 : Optional.empty();
     }
 }

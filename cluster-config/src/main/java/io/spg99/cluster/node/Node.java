@@ -169,8 +169,9 @@ public final class Node {
                     .follower()
                     .ifPresent(actor -> context.spawn(actor, "page-services"));
         }
-        Optional<ComputeRole> compute =
-                settings.has(Role.COMPUTE) ? Optional.of(ComputeRole.start(context, discovery, gate)) : Optional.empty();
+        Optional<ComputeRole> compute = settings.has(Role.COMPUTE)
+                ? Optional.of(ComputeRole.start(context, discovery, gate))
+                : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");

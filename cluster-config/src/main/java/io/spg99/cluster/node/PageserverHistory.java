@@ -20,7 +20,14 @@ import java.util.List;
 import java.util.Optional;
 
 /** The history work of this node's Pageserver. */
-record PageserverHistory(WalUploader uploader, Sealer sealer, Collector collector, CommitReader reader, RedoWorker redo, HistoryGate gate) implements HistoryWork {
+record PageserverHistory(
+        WalUploader uploader,
+        Sealer sealer,
+        Collector collector,
+        CommitReader reader,
+        RedoWorker redo,
+        HistoryGate gate)
+        implements HistoryWork {
 
     @Override
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {

@@ -50,16 +50,40 @@ final class PageserverRole {
         ImageFiles images = new ImageFiles(storage.images());
         ObjectStore objects = cache.isPresent() ? cache.get() : storage.objects();
         TlsIdentity identity = node.pki().internal(TlsIdentity.PAGESERVER);
-        Optional<ReadThroughLibrary> library = ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native"));
+        Optional<ReadThroughLibrary> library =
+                ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native"));
         Path postgres = node.settings().postgres();
         Clock clock = Clock.systemUTC();
-        WalUploader uploader = new WalUploader(objects, identity, gate::isOpen, node.resources().meters());
-        RedoWorker worker = RedoWorker.open(storage.binaries(), storage.user(), images, objects, identity, library, postgres.resolve("redo"), settings, clock, gate.manifests(), uploader);
+        WalUploader uploader = new WalUploader(
+                objects, identity, gate::isOpen, node.resources().meters());
+        RedoWorker worker = RedoWorker.open(
+                storage.binaries(),
+                storage.user(),
+                images,
+                objects,
+                identity,
+                library,
+                postgres.resolve("redo"),
+                settings,
+                clock,
+                gate.manifests(),
+                uploader);
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
-        Sealer sealer = Sealer.open(storage.binaries(), storage.user(), images, objects, library, postgres.resolve("seal"), settings, clock);
+        Sealer sealer = Sealer.open(
+                storage.binaries(),
+                storage.user(),
+                images,
+                objects,
+                library,
+                postgres.resolve("seal"),
+                settings,
+                clock);
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
-        node.spawn(HistoryService.create(new PageserverHistory(uploader, sealer, collector, new CommitReader(objects), worker, gate)), "history");
+        node.spawn(
+                HistoryService.create(
+                        new PageserverHistory(uploader, sealer, collector, new CommitReader(objects), worker, gate)),
+                "history");
     }
 
     private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {

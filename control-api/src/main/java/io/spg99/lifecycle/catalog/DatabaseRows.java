@@ -142,9 +142,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                         WHERE going.deleting)
                     ORDER BY d.id LIMIT ?""")) {
                 select.setString(1, afterId);
-// Times in a view are ISO 8601 in UTC, so they sort as text to the second.
-select.setString(2, clock.instant().toString());
-select.setInt(3, limit);
+                // Times in a view are ISO 8601 in UTC, so they sort as text to the second.
+                select.setString(2, clock.instant().toString());
+                select.setInt(3, limit);
                 return rows(select);
             }
         });

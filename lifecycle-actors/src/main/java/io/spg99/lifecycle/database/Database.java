@@ -247,8 +247,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             int generation,
             ActorRef<ClusterSharding.ShardCommand> shard,
             DatabaseServices services) {
-        DatabaseState known = Existing.known(
-                spec, base, generation, services.clock().instant());
+        DatabaseState known =
+                Existing.known(spec, base, generation, services.clock().instant());
         return create(spec.databaseId(), new JournalChoice.InMemory(UUID.randomUUID(), known), shard, services);
     }
 

@@ -109,7 +109,24 @@ public record DatabaseServices(
     }
 
     public DatabaseServices with(HistoryServices otherHistory) {
-        return new DatabaseServices(quorum, generation, pools, timelines, pageservers, catalog, coldStarts, handoffs, meter, profiles, enforced, workerId, timings, handoffTimings, autoscaler, clock, Optional.of(otherHistory));
+        return new DatabaseServices(
+                quorum,
+                generation,
+                pools,
+                timelines,
+                pageservers,
+                catalog,
+                coldStarts,
+                handoffs,
+                meter,
+                profiles,
+                enforced,
+                workerId,
+                timings,
+                handoffTimings,
+                autoscaler,
+                clock,
+                Optional.of(otherHistory));
     }
 
     /** Returns how often the platform was recovered from its bucket. */

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What clients asked for and what they were told. For many threads. */
 final class LedgerHistory {
@@ -23,22 +24,38 @@ final class LedgerHistory {
         REFUSED
     }
 
-    private record Known(Transfer transfer, Outcome outcome) {}
+    /**
+     * @param asked the {@link #tick} before the request
+     * @param answered the tick after the answer; the highest possible without one
+     */
+    private record Known(Transfer transfer, Outcome outcome, long asked, long answered) {}
+
+    private final AtomicLong ticks = new AtomicLong();
 
     private final Map<String, Known> transfers = new ConcurrentHashMap<>();
     private final AtomicInteger acknowledged = new AtomicInteger();
 
     void asked(Transfer transfer) {
-        transfers.put(transfer.id(), new Known(transfer, Outcome.UNKNOWN));
+        transfers.put(transfer.id(), new Known(transfer, Outcome.UNKNOWN, tick(), Long.MAX_VALUE));
     }
 
     void acknowledged(Transfer transfer) {
-        transfers.put(transfer.id(), new Known(transfer, Outcome.ACKNOWLEDGED));
+        answered(transfer, Outcome.ACKNOWLEDGED);
         acknowledged.incrementAndGet();
     }
 
     void refused(Transfer transfer) {
-        transfers.put(transfer.id(), new Known(transfer, Outcome.REFUSED));
+        answered(transfer, Outcome.REFUSED);
+    }
+
+    private void answered(Transfer transfer, Outcome outcome) {
+        transfers.compute(
+                transfer.id(), (id, known) -> new Known(transfer, outcome, known == null ? 0 : known.asked(), tick()));
+    }
+
+    /** Returns a number that orders this call among all requests and answers. */
+    long tick() {
+        return ticks.incrementAndGet();
     }
 
     int acknowledged() {
@@ -54,6 +71,11 @@ final class LedgerHistory {
      * @return what must not be; empty if all is well
      */
     List<String> anomalies(Collection<Transfer> rows, Map<Integer, Long> balances, long opening) {
+        return anomalies(rows, balances, opening, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** The same for a copy of the database at some moment between two {@linkplain #tick ticks}. */
+    List<String> anomalies(Collection<Transfer> rows, Map<Integer, Long> balances, long opening, long from, long to) {
         List<String> anomalies = new ArrayList<>();
         Set<String> found = new HashSet<>();
         for (Transfer row : rows) {
@@ -66,10 +88,13 @@ final class LedgerHistory {
                 anomalies.add("altered: asked=" + known.transfer() + " found=" + row);
             } else if (known.outcome() == Outcome.REFUSED) {
                 anomalies.add("refused, and there all the same: " + row);
+            } else if (known.asked() > to) {
+                anomalies.add("asked for after the moment: " + row);
             }
         }
         for (Known known : transfers.values()) {
             if (known.outcome() == Outcome.ACKNOWLEDGED
+                    && known.answered() < from
                     && !found.contains(known.transfer().id())) {
                 anomalies.add("acknowledged and lost: " + known.transfer());
             }

@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -285,14 +286,18 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (forgetting.isPresent()) {
             return forget();
         }
-        done.result().newest().ifPresent(newest -> tell(newest, done.result().storedBytes()));
+        done.result().newest().ifPresent(newest -> tell(newest, done.result()));
         plan(false);
         return this;
     }
 
-    private void tell(Manifest newest, long storedBytes) {
-        PageserverReply.Snapshot next =
-                new PageserverReply.Snapshot(timeline, newest.end(), newest.walStart(), storedBytes);
+    private void tell(Manifest newest, SnapshotMaker.Result result) {
+        long shared = newest.layers().stream()
+                .filter(layer -> layer.owner().isPresent())
+                .mapToLong(Layer::bytes)
+                .sum();
+        PageserverReply.Snapshot next = new PageserverReply.Snapshot(
+                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes(), shared);
         boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
                 .isPresent();
         if (!old) {

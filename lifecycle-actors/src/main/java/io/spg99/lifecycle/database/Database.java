@@ -329,8 +329,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         removal = new Removal(
                 actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation, disposal);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
-        restoration =
-                new Restoration(actor, pools, quorum, storage, boot, status, stopping, creation, archiving, disposal);
+        restoration = new Restoration(
+                actor, pools, quorum, storage, boot, status, stopping, creation, archiving, disposal, meter);
         questions = new HistoryQuestions(actor, storage, archiving);
         historyEvents = new HistoryEventHandler(
                 actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, removal, disposal));

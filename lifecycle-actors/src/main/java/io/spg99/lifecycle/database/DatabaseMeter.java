@@ -110,6 +110,11 @@ final class DatabaseMeter {
                 .ifPresent(load -> load(load, profile, 0, stored, now));
     }
 
+    /** A restore begins its timeline far beyond the former one's LSNs, and that distance is no WAL that was written. */
+    void forgetTimeline() {
+        figures = Optional.empty();
+    }
+
     /** Every step has its part of what one report tells of several. */
     private void spread(Sample sample, Instant from, Instant to, double cpus) {
         Instant at = from;

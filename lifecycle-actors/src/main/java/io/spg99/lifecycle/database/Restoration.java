@@ -74,6 +74,7 @@ final class Restoration {
     private final Creation creation;
     private final Archiving archiving;
     private final TimelineDisposal disposal;
+    private final DatabaseMeter meter;
 
     private Stage stage = new Idle();
     private int failures;
@@ -89,7 +90,8 @@ final class Restoration {
             Stopping stopping,
             Creation creation,
             Archiving archiving,
-            TimelineDisposal disposal) {
+            TimelineDisposal disposal,
+            DatabaseMeter meter) {
         this.actor = actor;
         this.pools = pools;
         this.quorum = quorum;
@@ -100,6 +102,7 @@ final class Restoration {
         this.creation = creation;
         this.archiving = archiving;
         this.disposal = disposal;
+        this.meter = meter;
     }
 
     /** Returns true if the database's timeline was on Safekeepers that the platform has lost. */
@@ -304,6 +307,7 @@ final class Restoration {
         quorum.stop();
         storage.forget();
         archiving.forget();
+        meter.forgetTimeline();
         pools.tell(PoolsCommand.Admit.INSTANCE);
         if (restored) {
             disposal.deleteFromSafekeepers(former);

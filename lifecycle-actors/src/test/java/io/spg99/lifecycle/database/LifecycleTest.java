@@ -46,6 +46,7 @@ class LifecycleTest {
                         Samples.AT,
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
         };
     }
@@ -72,7 +73,8 @@ class LifecycleTest {
                         3,
                         Optional.of(Profile.L3),
                         Optional.of("before"))),
-                ready.known());
+                ready.known(),
+                ready.past());
     }
 
     @TestFactory

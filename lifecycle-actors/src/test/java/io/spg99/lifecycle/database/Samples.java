@@ -9,6 +9,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FreezeStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
@@ -20,19 +21,27 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterSwitched;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -53,6 +62,38 @@ final class Samples {
     static final TimelineBase BASE = new TimelineBase(
             TIMELINE, 7_300_000_000_000_000_001L, 16 << 20, Lsn.parse("0/3000000"), new byte[] {1, 2, 3});
     static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433);
+
+    /** The timeline of a restore. */
+    static final Base RESTORED = new Base(
+            "images/17.11/base.tar.zst",
+            new TimelineBase(
+                    new TimelineId("fedcba9876543210fedcba9876543210"),
+                    7_300_000_000_000_000_002L,
+                    16 << 20,
+                    Lsn.parse("2/0"),
+                    new byte[] {4, 5}));
+
+    static final Source SOURCE = new Source(
+            "db1",
+            "app",
+            StoredBase.of(new Base("images/17.11/base.tar.zst", BASE)),
+            Lsn.parse("0/5000000"),
+            Optional.of(AT),
+            Optional.of(AT));
+
+    private static final Measures MEASURES = Measures.NONE
+            .withWalEnd(Lsn.parse("2/2"))
+            .with(new Measures.Live(100, 2000))
+            .with(new Measures.Archive(Lsn.parse("2/2"), AT, 4, 5))
+            .with(new Measures.Trim(
+                    TIMELINE.value(),
+                    AT,
+                    Duration.ofDays(1),
+                    AT,
+                    Lsn.parse("0/4000000"),
+                    Lsn.parse("0/5000000"),
+                    123,
+                    Optional.of(AT)));
 
     /** Every kind of event, each once. */
     static final List<DatabaseEvent> EVENTS = List.of(
@@ -86,6 +127,25 @@ final class Samples {
             new WriterSwitched(3, WRITER, 1, AT),
             new HandoffCompleted(AT),
             new CooldownEnded(AT),
+            new TimelineBegun(TIMELINE.value(), 1, Optional.of(Lsn.parse("0/4000000")), Optional.of(AT), MEASURES, AT),
+            new RestoreStarted(RESTORED.timeline().timeline().value(), new Copy(SOURCE, true), AT),
+            new RestoreFailed("out of luck", AT),
+            new TimelineReplaced(
+                    StoredBase.of(RESTORED),
+                    1,
+                    4,
+                    Lsn.parse("0/6000000"),
+                    456,
+                    new Replacement(
+                            Replacement.Kind.RESTORE,
+                            "db1",
+                            "app",
+                            Optional.of(AT),
+                            Lsn.parse("0/4000000"),
+                            List.of("gid")),
+                    MEASURES,
+                    AT),
+            new FormerTimelineDeleted(TIMELINE.value(), AT),
             new DeletionStarted(AT),
             new DatabaseDeleted(AT));
 

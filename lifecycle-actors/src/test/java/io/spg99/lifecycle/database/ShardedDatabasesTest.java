@@ -3,6 +3,9 @@ package io.spg99.lifecycle.database;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.typesafe.config.ConfigFactory;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.gateway.lease.LeaseCommand;
@@ -11,13 +14,28 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.metrics.FakeMeterStore;
 import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.HistoryCommand;
+import io.spg99.storage.history.NotableCommit;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -136,6 +154,74 @@ class ShardedDatabasesTest {
                 new DatabaseReply.NotFound(),
                 new DatabaseReply.Unavailable("later"));
         Stream.concat(leases, others).forEach(message -> serialization.verifySerialization(message, true));
+    }
+
+    /** Some of them hold an array, so their JSON is compared. */
+    @Test
+    void givenAMessageAboutHistory_whenSerialized_thenItHasTheSameContent() throws IOException {
+        Copy copy = new Copy(Samples.SOURCE, true);
+        ActorRef<HistoryReply> asker = KIT.<HistoryReply>createTestProbe().getRef();
+        ActorRef<HistoryAnswer> actor = KIT.<HistoryAnswer>createTestProbe().getRef();
+        Lsn lsn = Samples.BASE.end();
+        Optional<Instant> at = Optional.of(Samples.AT);
+        SealRequest seal = new SealRequest(
+                Samples.TIMELINE,
+                "image",
+                Samples.BASE,
+                new SealRequest.Cut(lsn, Optional.of(lsn), at),
+                lsn,
+                SealRequest.Contents.BRANCH,
+                new TimelineOwner("db1", "demo", "app"));
+        NotableCommit drop = new NotableCommit(
+                Samples.AT,
+                lsn,
+                "tnt",
+                List.of(new NotableCommit.Change("delete", "table", "public.t", Optional.of(5L))),
+                1);
+        History history = new History(
+                Samples.AT,
+                "0/1",
+                Samples.AT,
+                "0/2",
+                at,
+                "1d",
+                List.of(new History.Restore(
+                        "restore", Samples.AT, "app", at, "0/1", Optional.of("0/2"), List.of("gid"))),
+                List.of(new History.Commit(
+                        Samples.AT,
+                        "0/1",
+                        "tnt",
+                        List.of(new History.Change("delete", "table", "public.t", Optional.of(5L))),
+                        0)),
+                true);
+        ObjectMapper json = Json.MAPPER
+                .copy()
+                .registerModule(new SimpleModule().addSerializer(ActorRef.class, ToStringSerializer.instance));
+        for (Object message : List.of(
+                new Database.Locate(Moment.at(Samples.AT), asker),
+                new Database.Locate(Moment.NOW, asker),
+                new Database.ShowHistory(Optional.of(lsn), 5, asker),
+                new Database.Restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
+                new HistoryReply.Located(Samples.SOURCE),
+                new HistoryReply.Shown(history),
+                new HistoryReply.Outside(Samples.AT, "0/1", Samples.AT, "0/2"),
+                new HistoryReply.Conflict("no"),
+                new HistoryReply.NotFound(),
+                new HistoryReply.Unavailable("later"),
+                new HistoryCommand.Archive(Samples.BASE, Samples.BASE.history(), lsn, List.of(), actor),
+                new HistoryCommand.Seal(seal, actor),
+                new HistoryCommand.Collect(Samples.BASE, Samples.AT, actor),
+                new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 5, actor),
+                new HistoryAnswer.Working(),
+                new HistoryAnswer.Failed("no bucket"),
+                new HistoryAnswer.Archived(),
+                new HistoryAnswer.SealMade(new Sealed("image", Samples.BASE, lsn, at, List.of("gid"), 7)),
+                new HistoryAnswer.SealRefused("no"),
+                new HistoryAnswer.Collected(new Retained(lsn, 2, 1, at)),
+                new HistoryAnswer.Listed(new Commits(lsn, at, List.of(drop)), true))) {
+            Object read = KIT.serializationTestKit().verifySerialization(message, false);
+            assertEquals(json.writeValueAsString(message), json.writeValueAsString(read));
+        }
     }
 
     /** Whatever kinds of lease command the Gateway has, now or later. */

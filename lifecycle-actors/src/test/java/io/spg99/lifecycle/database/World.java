@@ -123,6 +123,10 @@ final class World {
     ActorRef<Database.Command> database;
 
     World(ActorTestKit kit) {
+        this(kit, Optional.empty());
+    }
+
+    World(ActorTestKit kit, Optional<HistoryServices> history) {
         this.kit = kit;
         this.time = ManualTime.get(kit.system());
         this.journal = PersistenceTestKit.create(kit.system());
@@ -153,15 +157,20 @@ final class World {
                 timings.get(),
                 HandoffTimings.from(CONFIG),
                 AutoscalerSettings.from(CONFIG),
-                clock);
+                clock,
+                history);
         this.database = kit.spawn(Database.create(id, shard.getRef(), services));
     }
 
     /** Begins with a journal that an earlier life has written. */
     static World after(ActorTestKit kit, DatabaseEvent... written) {
+        return after(kit, Optional.empty(), written);
+    }
+
+    static World after(ActorTestKit kit, Optional<HistoryServices> history, DatabaseEvent... written) {
         String id = "db" + (NUMBER.get() + 1);
         PersistenceTestKit.create(kit.system()).persistForRecovery("Database|" + id, Arrays.asList((Object[]) written));
-        return new World(kit);
+        return new World(kit, history);
     }
 
     private <T> Behavior<T> passOn(TestProbe<T> probe, AtomicReference<ActorRef<T>> child) {

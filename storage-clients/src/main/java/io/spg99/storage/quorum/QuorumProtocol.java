@@ -384,7 +384,7 @@ public final class QuorumProtocol {
             return Optional.empty();
         }
         WalHistory history = chosen.history().append(generation, chosen.end()).upTo(quorum);
-        return Optional.of(new QuorumEvent.Advanced(generation, history, quorum, List.copyOf(sources.values()), false));
+        return Optional.of(new QuorumEvent.Advanced(generation, history, quorum, furthestFirst(), false));
     }
 
     private void onGetPositions(QuorumCommand.GetPositions get) {
@@ -1014,8 +1014,17 @@ public final class QuorumProtocol {
         if (told != null) {
             toldEnd = end;
             toldOpen = !over;
-            told.tell(new QuorumEvent.Advanced(generation, history, end, List.copyOf(sources.values()), over));
+            told.tell(new QuorumEvent.Advanced(generation, history, end, furthestFirst(), over));
         }
+    }
+
+    /** A reader waits for seconds at a Safekeeper that has stopped, before it tries the next. */
+    private List<WalSource> furthestFirst() {
+        return sources.entrySet().stream()
+                .sorted(Comparator.comparing(source ->
+                        flushed.getOrDefault(source.getKey(), Lsn.ZERO).isBefore(quorum)))
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     /** Safekeepers that hold as much WAL as they may, if for want of them commits wait. */

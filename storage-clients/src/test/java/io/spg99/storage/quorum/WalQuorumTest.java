@@ -21,10 +21,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +64,7 @@ class WalQuorumTest {
         return Behaviors.same();
     }));
 
-    private final Map<SafekeeperId, ActorRef<SafekeeperCommand>> reachable = new HashMap<>();
+    private final Map<SafekeeperId, ActorRef<SafekeeperCommand>> reachable = new ConcurrentHashMap<>();
     private final ActorRef<QuorumCommand> quorum;
 
     WalQuorumTest() {
@@ -463,6 +465,60 @@ class WalQuorumTest {
         quorum.tell(new QuorumCommand.GetPositions(asker.getRef()));
         assertEquals(
                 at(140), asker.expectMessageClass(QuorumReply.Positions.class).quorum());
+    }
+
+    /** Safekeepers that answer GetPosition with what {@code flushed} has for them at that time. */
+    private void answerPositions(int promised, Map<SafekeeperId, Long> flushed) {
+        for (SafekeeperId id : SafekeeperId.ALL) {
+            reachable.put(id, kit.spawn(Behaviors.<SafekeeperCommand>receiveMessage(command -> {
+                if (command instanceof SafekeeperCommand.GetPosition get && flushed.containsKey(id)) {
+                    get.replyTo()
+                            .tell(new SafekeeperReply.Position(
+                                    id, TIMELINE, promised, 2, at(flushed.getOrDefault(id, 0L)), true, false));
+                }
+                return Behaviors.same();
+            })));
+        }
+    }
+
+    private Optional<Lsn> confirm(int generation) {
+        TestProbe<Optional<QuorumEvent.Advanced>> probe = kit.createTestProbe();
+        quorum.tell(new QuorumCommand.Confirm(generation, probe.getRef()));
+        return probe.receiveMessage().map(QuorumEvent.Advanced::end);
+    }
+
+    @Test
+    void givenCommitsThatWereNotReported_whenConfirming_thenOnlyAQuorumThatHasTheHighestPositionCounts() {
+        followed(2);
+        // The third may have acknowledged a commit together with the first, and is silent now.
+        Map<SafekeeperId, Long> flushed = new ConcurrentHashMap<>(Map.of(SK1, 900L, SK2, 500L));
+        answerPositions(2, flushed);
+        assertEquals(Optional.empty(), confirm(2));
+
+        flushed.putAll(Map.of(SK2, 900L, SK3, 900L));
+
+        Awaitility.await().until(() -> confirm(2).equals(Optional.of(at(900))));
+        assertEquals(Optional.empty(), confirm(3));
+    }
+
+    @Test
+    void givenALaterPromise_whenConfirming_thenThereIsNoPosition() {
+        followed(2);
+
+        answerPositions(3, Map.of(SK1, 150L, SK2, 150L, SK3, 150L));
+
+        assertEquals(Optional.empty(), confirm(2));
+    }
+
+    @Test
+    void givenARestoredTimeline_whenItsFirstGenerationIsPrepared_thenTwoPromisesDecide() {
+        quorum.tell(new QuorumCommand.Prepare(41, asker.getRef(), listener, true));
+        promise(SK1, 41, history(), 100);
+        promise(SK2, 41, history(), 100);
+        establish(SK1);
+        establish(SK2);
+
+        asker.expectMessageClass(QuorumReply.Prepared.class);
     }
 
     private ActorRef<SafekeeperReply> followed(int generation) {

@@ -1,0 +1,286 @@
+package io.spg99.lifecycle.database;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.pool.FreezeEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
+import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Retention;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** The Database actor archives, restores, recovers and expires in the order that keeps commits safe. */
+class DatabaseHistoryTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final Lsn END = Samples.BASE.end().plus(5000);
+    private static final WalHistory LINEAGE = Samples.BASE.history().append(2, Samples.BASE.end());
+
+    private final FakeHistories histories = new FakeHistories();
+    private final TestProbe<HistoryReply> answers = KIT.createTestProbe();
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private World running() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.wake(2);
+        return world;
+    }
+
+    /** The journal ends with a writer that was ready. */
+    private World afterACrash(int recovery) {
+        Instant at = new MutableClock().instant();
+        return World.after(
+                KIT,
+                histories.services(recovery),
+                new DatabaseCreated(Samples.spec("db1"), at),
+                BaseMade.of(new Base("image", Samples.BASE), at),
+                new TimelineCreated(at),
+                new GenerationStarting(2, at),
+                new GenerationReady(2, Samples.WRITER, 1, Optional.empty(), at));
+    }
+
+    private static <T extends QuorumCommand> T next(World world, Class<T> kind) {
+        QuorumCommand command = world.quorum.receiveMessage();
+        while (!kind.isInstance(command)) {
+            command = world.quorum.receiveMessage();
+        }
+        return kind.cast(command);
+    }
+
+    private static void promise(World world, int generation) {
+        QuorumCommand.Prepare prepare = next(world, QuorumCommand.Prepare.class);
+        assertEquals(generation, prepare.generation());
+        prepare.replyTo().tell(new QuorumReply.Prepared(generation, LINEAGE, END, List.of()));
+    }
+
+    private void archive(Lsn end) {
+        FakeHistories.Call<Lsn, HistoryAnswer.Archived> call = histories.nextArchive();
+        assertEquals(end, call.request());
+        call.answer().complete(new HistoryAnswer.Archived());
+    }
+
+    private SealRequest seal() {
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> call = histories.nextSeal();
+        TimelineBase base = Samples.RESTORED.timeline();
+        TimelineBase made = new TimelineBase(
+                call.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
+        call.answer()
+                .complete(new HistoryAnswer.SealMade(new Sealed("image", made, END, Optional.empty(), List.of(), 10)));
+        return call.request();
+    }
+
+    private static void restore(World world) {
+        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, false), world.replies.getRef()));
+    }
+
+    private static boolean wrote(World world, Class<? extends DatabaseEvent> kind) {
+        return world.written().stream().anyMatch(kind::isInstance);
+    }
+
+    private void timePassesUntilAnUpload(World world) {
+        Awaitility.await("an upload").until(() -> {
+            world.timePasses(Duration.ofSeconds(1));
+            return histories.hasArchive();
+        });
+    }
+
+    @Test
+    void givenAWriter_whenAnUploadFails_thenItIsRepeatedWithTheNewestWal() {
+        World world = running();
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false));
+        timePassesUntilAnUpload(world);
+
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END.plus(8), List.of(), false));
+        histories.nextArchive().answer().completeExceptionally(new IOException("no bucket"));
+
+        timePassesUntilAnUpload(world);
+        archive(END.plus(8));
+    }
+
+    @Test
+    void givenAWriter_whenNowIsLocated_thenTheAnswerWaitsForAConfirmedPositionInTheArchive() {
+        World world = running();
+
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+
+        next(world, QuorumCommand.Confirm.class)
+                .replyTo()
+                .tell(Optional.of(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false)));
+        FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
+        answers.expectNoMessage(Duration.ofMillis(20));
+        upload.answer().complete(new HistoryAnswer.Archived());
+        assertEquals(
+                END,
+                answers.expectMessageClass(HistoryReply.Located.class).source().limit());
+    }
+
+    @Test
+    void givenALostWriter_whenItsEndIsArchived_thenLaterActorsNeedNoSafekeeperAndSkipThePromisedNumber() {
+        World world = afterACrash(0);
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        QuorumCommand.Prepare first = next(world, QuorumCommand.Prepare.class);
+        first.replyTo().tell(new QuorumReply.Superseded(first.generation(), 6));
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        promise(world, 7);
+        archive(END);
+        answers.expectMessageClass(HistoryReply.Located.class);
+
+        world.restart();
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+
+        assertEquals(
+                END,
+                answers.expectMessageClass(HistoryReply.Located.class).source().limit());
+        world.demand();
+        world.expectPrepare(8);
+    }
+
+    @Test
+    void givenAWriter_whenRestored_thenTheOldTimelineIsFencedAndArchivedBeforeAnyWriterStarts() {
+        World world = running();
+
+        restore(world);
+        SealRequest request = seal();
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        world.say(PoolsEvent.Demand.INSTANCE);
+        promise(world, 3);
+        FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
+        assertFalse(wrote(world, TimelineReplaced.class));
+        assertEquals(1, world.started.size());
+        upload.answer().complete(new HistoryAnswer.Archived());
+        next(world, QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+
+        DatabaseView view = world.accepted();
+        assertEquals(request.timeline().value(), view.timelineId());
+        assertFalse(view.history().restoring());
+        QuorumCommand.Prepare first = next(world, QuorumCommand.Prepare.class);
+        assertEquals(4, first.generation());
+        assertTrue(first.first());
+        assertTrue(request.notBefore().isAfter(END));
+    }
+
+    @Test
+    void givenARestore_whenTheActorIsLost_thenTheNextAsksForTheSameSeal() {
+        World world = running();
+        restore(world);
+        TimelineId timeline = histories.nextSeal().request().timeline();
+
+        world.restart();
+
+        assertEquals(timeline, histories.nextSeal().request().timeline());
+        restore(world);
+        world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+    }
+
+    @Test
+    void givenARefusedSeal_whenRestoring_thenTheWriterGoesOnAndTheNewTimelineIsDeleted() {
+        World world = running();
+        restore(world);
+
+        histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the moment is gone"));
+
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .endsWith("the moment is gone"));
+        assertEquals(1, world.store.deleted.get());
+        world.generation.expectNoMessage(Duration.ofMillis(20));
+    }
+
+    @Test
+    void givenARecoveredPlatform_whenAClientComes_thenItWaitsForASealAndNoSafekeeperHearsOfTheOldTimeline() {
+        World world = afterACrash(1);
+        world.demand();
+
+        SealRequest request = seal();
+
+        assertEquals(Optional.empty(), request.cut().lsn());
+        world.quorum.expectMessageClass(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        assertTrue(world.expectPrepare(3).first());
+        Awaitility.await("the writer").until(() -> !world.started.isEmpty());
+        assertEquals(request.timeline(), world.started.getFirst().base().timeline());
+    }
+
+    @Test
+    void givenABranch_whenItsSealIsRefused_thenItIsDeleted() {
+        World world = new World(KIT, histories.services(0));
+        DatabaseSpec plain = Samples.spec(world.id);
+        DatabaseSpec branch = new DatabaseSpec(
+                plain.databaseId(),
+                "preview",
+                plain.tenantId(),
+                plain.tenant(),
+                plain.roleName(),
+                plain.size(),
+                plain.timelineId(),
+                plain.tunables(),
+                Optional.of(new Copy(Samples.SOURCE, false)));
+        world.database.tell(new Database.Create(branch, world.replies.getRef()));
+
+        histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the parent was deleted"));
+
+        world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        world.expectWritten(DatabaseEvent.DatabaseDeleted.class);
+        assertEquals(1, world.store.deleted.get());
+    }
+
+    @Test
+    void givenAnExpiry_whenItsTimeComes_thenTheDatabaseIsDeleted() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        Instant expiry = world.clock.instant().plusSeconds(90);
+        world.database.tell(new Database.Change(
+                Samples.TUNABLES.with(new Retention(Duration.ZERO, Optional.of(expiry))),
+                Optional.empty(),
+                world.replies.getRef()));
+        assertEquals(Optional.of(expiry), world.accepted().history().historyDueAt());
+
+        Awaitility.await("the deletion").until(() -> {
+            world.timePasses(Duration.ofSeconds(10));
+            return wrote(world, DeletionStarted.class);
+        });
+
+        assertFalse(world.written().getLast().at().isBefore(expiry));
+    }
+}

@@ -1,0 +1,85 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.TimelineHistories;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.awaitility.Awaitility;
+
+/** History services whose requests a test takes and answers. */
+final class FakeHistories implements TimelineHistories {
+
+    record Call<R, A>(R request, CompletableFuture<A> answer) {}
+
+    private final BlockingQueue<Call<Lsn, HistoryAnswer.Archived>> archives = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Call<SealRequest, HistoryAnswer.OfSeal>> seals = new LinkedBlockingQueue<>();
+
+    Optional<HistoryServices> services(int recovery) {
+        return Optional.of(new HistoryServices(this, recovery, Optional::empty));
+    }
+
+    boolean hasArchive() {
+        return !archives.isEmpty();
+    }
+
+    /** Its request is the end of the WAL. */
+    Call<Lsn, HistoryAnswer.Archived> nextArchive() {
+        return next(archives);
+    }
+
+    Call<SealRequest, HistoryAnswer.OfSeal> nextSeal() {
+        return next(seals);
+    }
+
+    private static <T> T next(BlockingQueue<T> calls) {
+        Awaitility.await("a request").atMost(Duration.ofMinutes(1)).until(() -> !calls.isEmpty());
+        return calls.remove();
+    }
+
+    private static <R, A> CompletionStage<A> add(BlockingQueue<Call<R, A>> calls, R request) {
+        Call<R, A> call = new Call<>(request, new CompletableFuture<>());
+        calls.add(call);
+        return call.answer();
+    }
+
+    @Override
+    public boolean isReachable() {
+        return true;
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.Archived> archive(
+            TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {
+        return add(archives, end);
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request) {
+        return add(seals, request);
+    }
+
+    @Override
+    public CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom) {
+        return CompletableFuture.completedStage(new Retained(base.end(), 0, 0, Optional.empty()));
+    }
+
+    @Override
+    public CompletionStage<HistoryAnswer.Listed> commits(
+            TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
+        return CompletableFuture.completedStage(
+                new HistoryAnswer.Listed(new Commits(base.end(), Optional.empty(), List.of()), false));
+    }
+}

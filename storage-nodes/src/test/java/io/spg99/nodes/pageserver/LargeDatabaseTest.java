@@ -103,7 +103,7 @@ class LargeDatabaseTest {
 
         @Override
         public long size(String prefix) throws IOException {
-            sums.incrementAndGet();
+            sums.addAndGet(prefix.endsWith("/") ? 1 : 0);
             return super.size(prefix);
         }
 

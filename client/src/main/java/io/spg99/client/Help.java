@@ -12,7 +12,7 @@ final class Help {
             List.of("join", "Join this machine to a cluster, before 'node' first runs."),
             List.of("config", "Check the settings file of a node: 'config check FILE'."),
             List.of("bench", "Run a benchmark."),
-            List.of("verify", "Check the WAL protocol in a simulation."));
+            List.of("verify", "Check the rules of WAL and history in a simulation."));
 
     private static final List<String> FIRST_STEPS =
             List.of("spg99 db create demo/shop", "spg99 psql demo/shop", "spg99 dsn demo/shop");

@@ -58,7 +58,7 @@ class ServerHelpTest {
             config chekc x    | unknown command 'chekc'; did you mean 'spg99 config check'?
             bench coldstart   | unknown command 'coldstart'; did you mean 'spg99 bench cold-start'?
             verify wal --seed | 'spg99 verify wal' has no option --seed; did you mean --seeds?
-            verify            | 'spg99 verify' needs a command: wal
+            verify            | 'spg99 verify' needs a command: wal, history
             node --pki x      | give --config FILE alone, or add --roles, --data, --seeds; see 'spg99 node --help'
             """)
     void anInvalidCallGetsOneLineWithTheNearestName(String call, String message) {

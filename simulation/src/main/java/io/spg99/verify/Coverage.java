@@ -1,12 +1,13 @@
 package io.spg99.verify;
 
-import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
 /** How often the simulation was in the states that matter. */
 final class Coverage {
 
+    /** The states of the WAL simulation. */
     enum Visited {
         COMMITS_ACKNOWLEDGED,
         GENERATIONS_PREPARED,
@@ -73,9 +74,16 @@ final class Coverage {
         CRASH_PROBES
     }
 
-    private final Map<Visited, Long> counts = new EnumMap<>(Visited.class);
+    private final Map<Enum<?>, Long> counts = new LinkedHashMap<>();
 
-    void count(Visited what) {
+    /** @param states all that the simulation must visit */
+    Coverage(Enum<?>[] states) {
+        for (Enum<?> state : states) {
+            counts.put(state, 0L);
+        }
+    }
+
+    void count(Enum<?> what) {
         counts.merge(what, 1L, Long::sum);
     }
 
@@ -83,14 +91,14 @@ final class Coverage {
         other.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
     }
 
-    long of(Visited what) {
+    long of(Enum<?> what) {
         return counts.getOrDefault(what, 0L);
     }
 
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();
-        for (Visited what : Visited.values()) {
+        for (Enum<?> what : counts.keySet()) {
             text.append("  %-40s %,12d%n"
                     .formatted(what.name().toLowerCase(Locale.ROOT).replace('_', ' '), of(what)));
         }

@@ -14,26 +14,51 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.slf4j.LoggerFactory;
 
-/** Runs seeds. */
+/** Runs the seeds of one simulation. */
 final class Seeds {
 
     private static final int TRACE_LINES = 120;
 
+    static final Seeds WAL = new Seeds(
+            Simulation::run,
+            Coverage.Visited.values(),
+            List.of(
+                    "io.spg99.nodes.safekeeper.receive",
+                    "io.spg99.storage.safekeeper",
+                    "io.spg99.nodes.safekeeper.serve"));
+
+    static final Seeds HISTORY = new Seeds(
+            HistorySimulation::run,
+            HistoryVisited.values(),
+            List.of("io.spg99.storage.snapshot", "io.spg99.storage.retention", "io.spg99.storage.safekeeper"));
+
+    /** Runs one seed, and throws {@link Violation} if a rule is broken. */
+    @FunctionalInterface
+    private interface OneSeed {
+        Coverage run(long seed, Trace trace);
+    }
+
+    private final OneSeed simulation;
+    private final Enum<?>[] states;
+
     /** Loggers of production code that the simulation does not replace: thousands of runs would flood them. */
-    private static final List<String> LOUD = List.of(
-            "io.spg99.nodes.safekeeper.receive", "io.spg99.storage.safekeeper", "io.spg99.nodes.safekeeper.serve");
+    private final List<String> loud;
 
     /** @param failed the lowest seed that broke a rule */
     record Result(long done, Coverage coverage, OptionalLong failed) {}
 
-    private Seeds() {}
+    private Seeds(OneSeed simulation, Enum<?>[] states, List<String> loud) {
+        this.simulation = simulation;
+        this.states = states;
+        this.loud = loud;
+    }
 
-    static void quietLogs() {
+    void quietLogs() {
         loud().forEach(logger -> logger.setLevel(Level.ERROR));
     }
 
-    private static List<Logger> loud() {
-        return LOUD.stream()
+    private List<Logger> loud() {
+        return loud.stream()
                 .map(LoggerFactory::getLogger)
                 .filter(Logger.class::isInstance)
                 .map(Logger.class::cast)
@@ -41,7 +66,7 @@ final class Seeds {
     }
 
     /** What production code logs by itself goes into the trace of the one run. */
-    private static <T> T logInto(Trace trace, Callable<T> run) throws Exception {
+    private <T> T logInto(Trace trace, Callable<T> run) throws Exception {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
@@ -71,17 +96,17 @@ final class Seeds {
      *
      * @param progress told how many are done, now and then
      */
-    static Result run(long from, long count, LongConsumer progress) {
+    Result run(long from, long count, LongConsumer progress) {
         AtomicLong next = new AtomicLong(from);
         AtomicLong failed = new AtomicLong(Long.MAX_VALUE);
         AtomicLong done = new AtomicLong();
-        Coverage coverage = new Coverage();
+        Coverage coverage = new Coverage(states);
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
             threads.add(Thread.ofVirtual().start(() -> {
                 for (long seed = next.getAndIncrement(); seed < from + count && seed < failed.get(); ) {
                     try {
-                        Coverage mine = Simulation.run(seed, Trace.off());
+                        Coverage mine = simulation.run(seed, Trace.off());
                         synchronized (coverage) {
                             coverage.addAll(mine);
                             progress.accept(done.incrementAndGet());
@@ -112,14 +137,14 @@ final class Seeds {
      *
      * @throws Violation if a rule is broken
      */
-    static Coverage run(long seed) {
+    Coverage run(long seed) {
         return run(seed, Trace.off());
     }
 
     /** On a thread of the kind that the fibers are: to hand over a turn costs little between them. */
-    static Coverage run(long seed, Trace trace) {
+    Coverage run(long seed, Trace trace) {
         return onVirtualThread(
-                () -> trace.isOn() ? logInto(trace, () -> Simulation.run(seed, trace)) : Simulation.run(seed, trace));
+                () -> trace.isOn() ? logInto(trace, () -> simulation.run(seed, trace)) : simulation.run(seed, trace));
     }
 
     private static <T> T onVirtualThread(Callable<T> work) {
@@ -139,7 +164,7 @@ final class Seeds {
     }
 
     /** Runs a seed that broke a rule once more and tells what happened last. */
-    static String explain(long seed) {
+    String explain(long seed) {
         Trace trace = Trace.last(TRACE_LINES);
         String what;
         try {

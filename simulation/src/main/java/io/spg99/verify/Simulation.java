@@ -30,7 +30,7 @@ final class Simulation {
     /** After this long without faults a writer must be at work. */
     private static final long PATIENCE = 90 * Scheduler.SECOND;
 
-    private final Coverage coverage = new Coverage();
+    private final Coverage coverage = new Coverage(Visited.values());
     private final Scheduler scheduler;
     private final Logger logger;
     private final Network network;

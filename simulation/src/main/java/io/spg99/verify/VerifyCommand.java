@@ -9,11 +9,11 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 verify}. */
 @Command(
         name = "verify",
-        footer = "spg99 verify wal",
+        footer = {"spg99 verify wal", "spg99 verify history"},
         description = "Check a protocol in a simulation, with many orders of events and failures.",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "WHAT",
-        subcommands = {VerifyWal.class})
+        subcommands = {VerifyWal.class, VerifyHistory.class})
 public final class VerifyCommand implements Subcommand {
 
     @Spec

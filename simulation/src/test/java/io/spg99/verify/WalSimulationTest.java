@@ -20,15 +20,15 @@ class WalSimulationTest {
 
     @BeforeAll
     static void quiet() {
-        Seeds.quietLogs();
+        Seeds.WAL.quietLogs();
     }
 
     @Test
     void givenManySeeds_whenEverythingGoesWrong_thenTheWalRulesHold() {
-        Seeds.Result result = Seeds.run(1, SEEDS, done -> {});
+        Seeds.Result result = Seeds.WAL.run(1, SEEDS, done -> {});
 
         System.out.printf("%,d seeds of the WAL simulation, visited%n%s", result.done(), result.coverage());
-        result.failed().ifPresent(seed -> fail(Seeds.explain(seed)));
+        result.failed().ifPresent(seed -> fail(Seeds.WAL.explain(seed)));
         assertEquals(SEEDS, result.done());
         List<Visited> neverVisited = Arrays.stream(Visited.values())
                 .filter(state -> result.coverage().of(state) == 0)
@@ -40,9 +40,9 @@ class WalSimulationTest {
     @ValueSource(longs = {1}) // To paste the seed into that failed.
     void givenOneSeed_whenEverythingGoesWrong_thenTheWalRulesHold(long seed) {
         try {
-            Seeds.run(seed);
+            Seeds.WAL.run(seed);
         } catch (Violation violation) {
-            fail(Seeds.explain(seed), violation);
+            fail(Seeds.WAL.explain(seed), violation);
         }
     }
 
@@ -53,7 +53,7 @@ class WalSimulationTest {
 
     private static List<String> trace(long seed) {
         Trace all = Trace.last(Integer.MAX_VALUE);
-        Seeds.run(seed, all);
+        Seeds.WAL.run(seed, all);
         assertTrue(all.lines().size() > 100, "the trace tells what happened");
         return all.lines();
     }

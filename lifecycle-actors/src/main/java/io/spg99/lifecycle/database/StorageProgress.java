@@ -108,6 +108,7 @@ final class StorageProgress {
 
     void onSnapshot(PageserverReply.Snapshot snapshot) {
         measures = measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
+        snapshot.liveBytes().ifPresent(own -> measures = measures.with(new Measures.Live(own, snapshot.sharedBytes())));
         quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
         computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
     }

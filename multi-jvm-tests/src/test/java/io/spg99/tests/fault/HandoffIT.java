@@ -387,13 +387,7 @@ class HandoffIT {
                         return !end.isEmpty() && Lsn.parse(end).isAfter(first);
                     });
             ledger.verify();
-            try (Connection agent = database.agent().connect(database.name())) {
-                execute(agent, "CREATE EXTENSION amcheck");
-                execute(
-                        agent,
-                        "SELECT bt_index_check(indexrelid, true) FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
-                                + " WHERE relam = (SELECT oid FROM pg_am WHERE amname = 'btree')");
-            }
+            database.amcheck();
         }
     }
 

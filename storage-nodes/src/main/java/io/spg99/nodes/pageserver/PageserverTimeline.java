@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -291,8 +292,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private void tell(Manifest newest, SnapshotMaker.Result result) {
+        long shared = newest.layers().stream()
+                .filter(layer -> layer.owner().isPresent())
+                .mapToLong(Layer::bytes)
+                .sum();
         PageserverReply.Snapshot next = new PageserverReply.Snapshot(
-                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes());
+                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes(), shared);
         boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
                 .isPresent();
         if (!old) {

@@ -14,14 +14,18 @@ final class Moments {
 
     private Moments() {}
 
-    /** A text like {@code 2026/12} is an LSN, and not a month. Times keep microseconds, as commit times do. */
+    /**
+     * A text like {@code 2026/12} is an LSN, and not a month. A time keeps all its digits, so that the earliest time
+     * that a history shows is inside that history.
+     */
     static Optional<Moment> parse(String text, Instant now) {
         if (text.strip().equalsIgnoreCase("now")) {
             return Optional.of(Moment.NOW);
         }
         return lsn(text)
                 .map(Moment::at)
-                .or(() -> Times.parsePast(text, now).map(time -> Moment.at(time.truncatedTo(ChronoUnit.MICROS))));
+                .or(() -> Times.parsePast(text, now.truncatedTo(ChronoUnit.MICROS))
+                        .map(Moment::at));
     }
 
     static Optional<Lsn> lsn(String text) {

@@ -19,7 +19,14 @@ import picocli.CommandLine.Model.CommandSpec;
         mixinStandardHelpOptions = true,
         versionProvider = Version.class,
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {DevCommand.class, NodeCommand.class, JoinCommand.class, ConfigCommand.class},
+        subcommands = {
+            DevCommand.class,
+            NodeCommand.class,
+            JoinCommand.class,
+            ConfigCommand.class,
+            BackupCommand.class,
+            RecoverCommand.class
+        },
         footer = "spg99 dev")
 public final class Main {
 

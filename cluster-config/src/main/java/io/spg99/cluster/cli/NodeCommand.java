@@ -1,6 +1,7 @@
 package io.spg99.cluster.cli;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.ClusterNode;
@@ -141,7 +142,12 @@ final class NodeCommand implements Callable<Integer> {
                     .formatted(pki.toAbsolutePath().normalize()));
         }
         MemberSettings member = new MemberSettings(
-                Set.of(role), host, port, seeds, config == null ? ConfigFactory.empty() : SettingsFile.read(config));
+                        Set.of(role),
+                        host,
+                        port,
+                        seeds,
+                        config == null ? ConfigFactory.empty() : SettingsFile.read(config))
+                .withRecovery(RecoveryNumber.read(pki));
         try {
             if (role == Role.GENERATION) {
                 runGenerations(member);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -42,11 +44,19 @@ import java.util.stream.Stream;
  */
 public final class DataDirectory implements AutoCloseable {
 
+    /** The secret that encrypts tenants' passwords. */
+    public static final String MASTER_KEY = "master.key";
+
+    public static final String API_KEY = "api.key";
+
     private static final String MARKER = "spg99.json";
     private static final String DEMO = "demo";
-    private static final String API_KEY = "api.key";
     private static final String API_KEY_PREFIX = "spg99_";
     private static final int FORMAT = 1;
+
+    /** The same files, of a platform that was recovered from its bucket. Programs that know no recoveries refuse it. */
+    private static final int FORMAT_RECOVERED = 2;
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The entries allowed in a directory that has our keys but no marker file. */
@@ -83,9 +93,18 @@ public final class DataDirectory implements AutoCloseable {
      * @throws UserError if it is in use, not ours, or not writable
      */
     public static Locked lock(Path directory) {
+        return lock(directory, false);
+    }
+
+    /** Like {@link #lock(Path)}, but any of a platform's parts may be all that is left of the directory. */
+    public static Locked lockRemains(Path directory) {
+        return lock(directory, true);
+    }
+
+    private static Locked lock(Path directory, boolean remains) {
         Path root = directory.toAbsolutePath().normalize();
         try {
-            refuseForeign(root);
+            refuseForeign(root, remains);
             DurableFiles.createPrivateDirectory(root);
             return new Locked(root, lockFile(root));
         } catch (IOException e) {
@@ -135,14 +154,30 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public Path pki() {
+        return pki(root);
+    }
+
+    public static Path pki(Path root) {
         return root.resolve("pki");
     }
 
     public Path objects() {
+        return objects(root);
+    }
+
+    public static Path objects(Path root) {
         return root.resolve("objects");
     }
 
+    public static Path secretFile(Path root, String name) {
+        return root.resolve("secrets").resolve(name);
+    }
+
     public Path safekeeper(String id) {
+        return safekeeper(root, id);
+    }
+
+    public static Path safekeeper(Path root, String id) {
         return root.resolve("safekeepers").resolve(id);
     }
 
@@ -212,20 +247,25 @@ public final class DataDirectory implements AutoCloseable {
                 && contentOf(path).isEmpty();
     }
 
-    private static void refuseForeign(Path root) throws IOException {
+    private static void refuseForeign(Path root, boolean remains) throws IOException {
         if (Files.exists(root) && !Files.isDirectory(root)) {
             throw new UserError("%s is not a directory: choose another with --data DIR".formatted(root));
         }
         if (!Files.isDirectory(root) || Files.exists(root.resolve(MARKER))) {
             return;
         }
-        boolean restored = isRestored(root);
+        boolean restored = remains || isRestored(root);
         boolean shared = hasSharedObjects(root);
         for (Path path : contentOf(root)) {
             if (!path.endsWith("lock")
                     && !(shared && path.endsWith("objects"))
                     && !(restored && OURS.contains(path.getFileName().toString()))
                     && !isEmptyPart(path)) {
+                if (!restored && Files.isDirectory(objects(root).resolve("system"))) {
+                    throw new UserError(("%s has the object storage of a platform, but not its keys:"
+                                    + " rebuild the platform with 'spg99 recover'")
+                            .formatted(root));
+                }
                 throw new UserError(("%s contains files that do not belong to SPG99:"
                                 + " choose an empty or new directory with --data DIR")
                         .formatted(root));
@@ -235,8 +275,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns true if the directory has exactly the parts of a backup. */
     private static boolean isRestored(Path root) {
-        return !Files.exists(root.resolve(MARKER))
-                && Files.exists(root.resolve("secrets").resolve("master.key"));
+        return !Files.exists(root.resolve(MARKER)) && Files.exists(secretFile(root, MASTER_KEY));
     }
 
     private static FileChannel lockFile(Path root) throws IOException {
@@ -260,7 +299,7 @@ public final class DataDirectory implements AutoCloseable {
         if (Files.exists(file)) {
             JsonNode json = JSON.readTree(file.toFile());
             int format = json.path("format").asInt();
-            if (format != FORMAT) {
+            if (format != FORMAT && format != FORMAT_RECOVERED) {
                 throw new UserError(("%s was created by another version of SPG99 (format %d, this one is %d):"
                                 + " use that version, or delete all data with --reset")
                         .formatted(root, format, FORMAT));
@@ -286,9 +325,27 @@ public final class DataDirectory implements AutoCloseable {
 
     /** The demo database was made: it is the user's from now on, also to delete. */
     public void demoMade() throws IOException {
+        changeMarker(marker -> marker.put(DEMO, true));
+    }
+
+    /**
+     * Makes this directory belong to a recovery of its platform, unless it does already. What it remembers of the
+     * cluster and the bucket from before is deleted.
+     */
+    public void enterRecovery(int number) throws IOException {
+        if (number == RecoveryNumber.read(pki())) {
+            return;
+        }
+        deletePart(root, root.resolve("page-cache"));
+        Files.deleteIfExists(root.resolve("controls"));
+        changeMarker(marker -> marker.put("format", FORMAT_RECOVERED));
+        RecoveryNumber.write(pki(), number);
+    }
+
+    private void changeMarker(UnaryOperator<ObjectNode> change) throws IOException {
         Path file = root.resolve(MARKER);
         ObjectNode marker = (ObjectNode) JSON.readTree(file.toFile());
-        DurableFiles.writePrivate(file, JSON.writeValueAsBytes(marker.put(DEMO, true)));
+        DurableFiles.writePrivate(file, JSON.writeValueAsBytes(change.apply(marker)));
     }
 
     /**

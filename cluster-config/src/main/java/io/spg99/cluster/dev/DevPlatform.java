@@ -1,6 +1,7 @@
 package io.spg99.cluster.dev;
 
 import com.typesafe.config.Config;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Deadline;
@@ -170,7 +171,7 @@ public final class DevPlatform {
                 });
                 // Meanwhile: the first cluster takes longest.
                 PlatformPki pki = PlatformPki.open(directory.pki(), Clock.systemUTC());
-                byte[] masterKey = directory.secret("master.key", 32);
+                byte[] masterKey = directory.secret(DataDirectory.MASTER_KEY, 32);
                 NodeSettings settings = new NodeSettings(
                         "dev",
                         member(),
@@ -217,11 +218,12 @@ public final class DevPlatform {
             return new CarryOver(postgres.resolve("journal"), password, user);
         }
 
-        private MemberSettings member() {
+        private MemberSettings member() throws IOException {
             EnumSet<Role> others =
                     options.external() ? EnumSet.of(Role.SAFEKEEPER, Role.GENERATION) : EnumSet.of(Role.GENERATION);
             return new MemberSettings(
-                    EnumSet.complementOf(others), HOST, options.clusterPort(), List.of(), options.settings());
+                            EnumSet.complementOf(others), HOST, options.clusterPort(), List.of(), options.settings())
+                    .withRecovery(RecoveryNumber.read(directory.pki()));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.cluster.machine;
 
 import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Deadline;
@@ -55,9 +56,6 @@ public final class ClusterNode {
 
     /** Asks the parent process for a restart. It is EX_TEMPFAIL of sysexits.h. */
     private static final int START_AGAIN = 75;
-
-    /** The file of the key that encrypts tenants' passwords, on a control node. */
-    static final String MASTER_KEY = "master.key";
 
     static final String SYSTEM_TIMELINE = "system.timeline";
 
@@ -272,7 +270,8 @@ public final class ClusterNode {
                 file.clusterPort(),
                 file.seeds(),
                 Optional.of(identities().internal(TlsIdentity.MEMBER)),
-                file.settings());
+                file.settings(),
+                RecoveryNumber.read(directory.pki()));
         return new NodeSettings(
                 file.name(),
                 member,
@@ -286,7 +285,7 @@ public final class ClusterNode {
 
     private NodeSettings.Secrets secrets() throws IOException {
         if (file.roles().contains(Role.CONTROL)) {
-            byte[] masterKey = directory.secret(MASTER_KEY, 32);
+            byte[] masterKey = directory.secret(DataDirectory.MASTER_KEY, 32);
             return new NodeSettings.Secrets(masterKey, directory.apiKey(), SystemTimeline.id(masterKey));
         }
         // Nothing secret, but the same for all.

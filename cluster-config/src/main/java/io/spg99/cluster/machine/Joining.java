@@ -86,9 +86,10 @@ public final class Joining {
             request.getValue().save(pki, name, text(papers.path("certificates"), name));
         }
         directory.keep(ClusterNode.SYSTEM_TIMELINE, HexFormat.of().parseHex(text(papers, "system_timeline")));
+        directory.enterRecovery(papers.path("recovery").asInt());
         boolean isControl = file.roles().contains(Role.CONTROL);
         if (isControl) {
-            directory.keep(ClusterNode.MASTER_KEY, Base64.getDecoder().decode(text(papers, "master_key")));
+            directory.keep(DataDirectory.MASTER_KEY, Base64.getDecoder().decode(text(papers, "master_key")));
             directory.keepApiKey(text(papers, "api_key"));
         }
         PlatformPki.adopt(pki, text(papers, "ca"), isControl ? Optional.of(text(papers, "ca_key")) : Optional.empty());

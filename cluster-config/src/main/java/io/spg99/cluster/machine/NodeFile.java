@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * @param gateway the {@code host:port} in DSNs; empty for that of any Gateway
  * @param settings the whole file
  */
-record NodeFile(
+public record NodeFile(
         String name,
         Set<Role> roles,
         Path data,
@@ -67,7 +67,7 @@ record NodeFile(
     private static final String SAFEKEEPER_ID = "spg99.safekeeper.id";
 
     /** @throws UserError if something in it is wrong, or something is missing */
-    static NodeFile read(Path file) {
+    public static NodeFile read(Path file) {
         Config own = SettingsFile.readNode(file);
         Config all = SettingsFile.withDefaults(own);
         BiFunction<String, String, UserError> wrong = (path, why) -> SettingsFile.wrong(file, own, path, why);
@@ -100,7 +100,7 @@ record NodeFile(
     }
 
     /** Whether the platform begins here, if it has not begun yet. */
-    boolean isFirst() {
+    public boolean isFirst() {
         return roles.contains(Role.CONTROL) && (seeds.isEmpty() || seeds.get(0).equals(advertise + ":" + clusterPort));
     }
 

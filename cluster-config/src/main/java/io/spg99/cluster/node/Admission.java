@@ -29,12 +29,19 @@ final class Admission implements NodeAdmission {
 
     private final PlatformPki authority;
     private final NodeSettings.Secrets secrets;
+    private final int recovery;
     private final Supplier<List<String>> urls;
     private final Executor blocking;
 
-    Admission(PlatformPki authority, NodeSettings.Secrets secrets, Supplier<List<String>> urls, Executor blocking) {
+    Admission(
+            PlatformPki authority,
+            NodeSettings.Secrets secrets,
+            int recovery,
+            Supplier<List<String>> urls,
+            Executor blocking) {
         this.authority = authority;
         this.secrets = secrets;
+        this.recovery = recovery;
         this.urls = urls;
         this.blocking = blocking;
     }
@@ -77,7 +84,8 @@ final class Admission implements NodeAdmission {
                     Files.readString(authority.caCertificate()),
                     certificates,
                     secrets.systemTimeline().toString(),
-                    roles.contains(Role.CONTROL) ? Optional.of(keys()) : Optional.empty());
+                    roles.contains(Role.CONTROL) ? Optional.of(keys()) : Optional.empty(),
+                    recovery);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -231,7 +231,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
     private CompletableFuture<Voter> standing(String control) {
         ActorSystem<?> system = getContext().getSystem();
         ActorRef<Message> other = ActorRefResolver.get(system)
-                .resolveActorRef("pekko://" + Membership.SYSTEM + "@" + control + "/system/" + NAME);
+                .resolveActorRef("pekko://" + system.name() + "@" + control + "/system/" + NAME);
         return Blocking.run(blocking, () -> Reachable.is(control))
                 .thenCompose(reachable -> reachable
                         ? AskPattern.<Message, Answer>ask(other, Question::new, ANSWER_LIMIT, system.scheduler())

@@ -34,7 +34,6 @@ import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.retention.Collector;
-import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
 import java.time.Duration;
@@ -44,8 +43,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -68,15 +65,11 @@ final class ComputeRole {
     /** How long a Pageserver may take to stop a redo worker that is working on a deleted timeline. */
     private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
 
-    private static final Duration BUCKET_RETRY = Duration.ofSeconds(2);
-
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
     private final HistoryGate gate;
     private final HistoryClient histories;
-
-    /** There is one for the node, so that all its actors see the same {@link SystemTimeline#recovery}. */
     private final SystemTimeline systemTimeline;
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
@@ -90,8 +83,10 @@ final class ComputeRole {
         this.histories =
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
-        this.systemTimeline =
-                new SystemTimeline(storage.objects(), node.settings().secrets().systemTimeline());
+        this.systemTimeline = new SystemTimeline(
+                storage.objects(),
+                node.settings().secrets().systemTimeline(),
+                node.settings().member().recovery());
         this.services = startServices();
     }
 
@@ -115,33 +110,14 @@ final class ComputeRole {
     }
 
     /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
-    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, StartupWait wait) {
-        CompletableFuture<Integer> recovery = readRecovery();
-        wait.until(recovery, "Waiting for object storage.");
+    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage) {
         return ShardedDatabases.host(
                 node.system(),
                 services.with(
                                 catalog.databases(),
                                 new ColdStarts(node.resources().meters()),
                                 usage)
-                        .with(history(recovery.join())));
-    }
-
-    private CompletableFuture<Integer> readRecovery() {
-        Executor blocking = node.resources().blocking();
-        return Blocking.run(blocking, systemTimeline::recovery)
-                .exceptionallyComposeAsync(
-                        failure -> {
-                            if (node.system()
-                                    .getWhenTerminated()
-                                    .toCompletableFuture()
-                                    .isDone()) {
-                                return CompletableFuture.failedFuture(failure);
-                            }
-                            LOG.warn("cannot read object storage, will retry: reason={}", failure.getMessage());
-                            return readRecovery();
-                        },
-                        CompletableFuture.delayedExecutor(BUCKET_RETRY.toMillis(), TimeUnit.MILLISECONDS));
+                        .with(history(systemTimeline.recovery())));
     }
 
     private HistoryServices history(int recovery) {

@@ -29,11 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a node needs to run generations. */
-final class Computes {
+public final class Computes {
 
     /** Our own programs, unpacked when they are asked for. */
     @FunctionalInterface
-    interface Unpacked {
+    public interface Unpacked {
         PostgresBinaries get() throws IOException;
     }
 
@@ -47,7 +47,8 @@ final class Computes {
      * @param directory for them
      * @throws UserError if what is named cannot be used
      */
-    static PostgresBinaries postgres(Config config, Unpacked own, Path directory, OsUser user) throws IOException {
+    public static PostgresBinaries postgres(Config config, Unpacked own, Path directory, OsUser user)
+            throws IOException {
         String home = config.getString(SettingsFile.POSTGRES_HOME);
         if (home.isEmpty()) {
             return own.get();

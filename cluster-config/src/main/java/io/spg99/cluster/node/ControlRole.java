@@ -147,6 +147,7 @@ final class ControlRole {
         return new Admission(
                 node.pki().authority().orElseThrow(),
                 settings.secrets(),
+                settings.member().recovery(),
                 this::apiUrls,
                 node.resources().blocking());
     }

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /** The computes' base images, for redo workers. */
-final class ImageFiles implements BaseFiles {
+public final class ImageFiles implements BaseFiles {
 
     private final BaseImages images;
 
-    ImageFiles(BaseImages images) {
+    public ImageFiles(BaseImages images) {
         this.images = images;
     }
 

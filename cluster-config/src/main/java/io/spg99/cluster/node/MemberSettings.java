@@ -15,6 +15,7 @@ import java.util.Set;
  * @param seeds    {@code host:port} of members to join; empty: this one begins a cluster of its own
  * @param tls      what it shows to other members, all of which have one, too; empty: nothing is encrypted, and all are on one machine
  * @param settings of the user, see {@link SettingsFile}; may be empty
+ * @param recovery how often the platform was recovered from its bucket; only members with the same number form a cluster
  */
 public record MemberSettings(
         Set<Role> roles,
@@ -23,11 +24,28 @@ public record MemberSettings(
         int port,
         List<String> seeds,
         Optional<TlsIdentity> tls,
-        Config settings) {
+        Config settings,
+        int recovery) {
 
     public MemberSettings {
         roles = Set.copyOf(roles);
         seeds = List.copyOf(seeds);
+    }
+
+    /** Of a platform that was never recovered. */
+    public MemberSettings(
+            Set<Role> roles,
+            String host,
+            String bind,
+            int port,
+            List<String> seeds,
+            Optional<TlsIdentity> tls,
+            Config settings) {
+        this(roles, host, bind, port, seeds, tls, settings, 0);
+    }
+
+    public MemberSettings withRecovery(int number) {
+        return new MemberSettings(roles, host, bind, port, seeds, tls, settings, number);
     }
 
     /** On one machine with all others. */

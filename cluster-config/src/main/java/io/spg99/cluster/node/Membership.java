@@ -25,7 +25,7 @@ import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
 /** An ActorSystem that joins the cluster: the same settings for every member, whatever its roles. */
 final class Membership {
 
-    static final String SYSTEM = "spg99";
+    private static final String SYSTEM = "spg99";
 
     /** Among a member's own settings: as which people know it. */
     static final String NAME = "spg99.member-name";
@@ -57,14 +57,14 @@ final class Membership {
         MemberTls.of(settings)
                 .map(tls -> SSLEngineProviderSetup.create(system -> tls))
                 .ifPresent(setups::add);
-        ActorSystem<T> system =
-                ActorSystem.create(guardian, SYSTEM, ActorSystemSetup.create(setups.toArray(Setup[]::new)));
+        ActorSystem<T> system = ActorSystem.create(
+                guardian, systemName(settings), ActorSystemSetup.create(setups.toArray(Setup[]::new)));
         RemotingShutdown.limit(system);
         Cluster cluster = Cluster.get(system);
         // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
         List<Address> seeds = settings.seeds().stream()
                 .filter(seed -> !seed.equals(settings.host() + ":" + settings.port()))
-                .map(seed -> AddressFromURIString.parse("pekko://" + SYSTEM + "@" + seed))
+                .map(seed -> AddressFromURIString.parse("pekko://" + system.name() + "@" + seed))
                 .toList();
         if (settings.seeds().isEmpty()) {
             cluster.manager()
@@ -73,6 +73,14 @@ final class Membership {
             cluster.manager().tell(new JoinSeedNodes(seeds));
         }
         return system;
+    }
+
+    /**
+     * Pekko delivers no message between ActorSystems of different names. A node from before a recovery therefore cannot
+     * join, vote or answer, although its certificates are still valid.
+     */
+    private static String systemName(MemberSettings settings) {
+        return settings.recovery() == 0 ? SYSTEM : SYSTEM + "-recovery-" + settings.recovery();
     }
 
     /**

@@ -233,7 +233,7 @@ public final class Node {
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
         Metering metering = new Metering(catalog, gateway);
-        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), wait))
+        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage()))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));

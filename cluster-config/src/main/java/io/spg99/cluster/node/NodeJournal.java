@@ -89,6 +89,10 @@ final class NodeJournal {
                 random,
                 Clock.systemUTC());
         node.resources().add(catalog);
+        if (node.settings().member().recovery() > 0) {
+            // The timelines of a recovery share layers with the former ones.
+            catalog.refuseOlderPrograms().toCompletableFuture().join();
+        }
         return catalog;
     }
 }

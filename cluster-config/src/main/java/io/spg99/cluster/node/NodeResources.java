@@ -3,7 +3,9 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
+import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.object.ObjectStore;
@@ -100,6 +102,7 @@ final class NodeResources implements AutoCloseable {
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
+        requireCurrentRecovery(settings, objects);
         BaseImages images =
                 new BaseImages(binaries, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
@@ -123,6 +126,22 @@ final class NodeResources implements AutoCloseable {
                 resources);
         image.thenAccept(node::warmUp);
         return new Storage(binaries, user, objects, images, pages, Optional.of(node));
+    }
+
+    /** A node may start while object storage is away. The system database repeats this check before it starts. */
+    private static void requireCurrentRecovery(NodeSettings settings, ObjectStore objects) {
+        try {
+            new SystemTimeline(
+                            objects,
+                            settings.secrets().systemTimeline(),
+                            settings.member().recovery())
+                    .mismatch()
+                    .ifPresent(why -> {
+                        throw new UserError(why);
+                    });
+        } catch (IOException e) {
+            LOG.info("cannot read the number of the platform's latest recovery: {}", e.getMessage());
+        }
     }
 
     private static String ensureImage(BaseImages images) {

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The object storage that the configuration names: {@code spg99.object-storage}. */
-final class ObjectStorage {
+public final class ObjectStorage {
 
     private static final String KIND = "spg99.object-storage.kind";
 
@@ -23,7 +23,7 @@ final class ObjectStorage {
     private ObjectStorage() {}
 
     /** Whether it is a directory. */
-    static boolean isLocal(Config root) {
+    public static boolean isLocal(Config root) {
         return root.getString(KIND).equals("local");
     }
 
@@ -41,7 +41,7 @@ final class ObjectStorage {
     }
 
     /** For a process that serves no metrics. */
-    static ObjectStore open(Config root, Path directory) throws IOException {
+    public static ObjectStore open(Config root, Path directory) throws IOException {
         return open(root, directory, new CompositeMeterRegistry());
     }
 
@@ -51,13 +51,25 @@ final class ObjectStorage {
      * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
      */
     static ObjectStore open(Config root, Path directory, MeterRegistry meters) throws IOException {
+        requireValid(root);
+        return isLocal(root)
+                ? new LocalObjectStore(directory)
+                : openS3(s3(root.getConfig("spg99.object-storage.s3")), meters);
+    }
+
+    /** Opening it writes nothing, so that read-only credentials are enough. */
+    public static ObjectStore openForReading(Config root, Path directory) throws IOException {
+        requireValid(root);
+        return isLocal(root)
+                ? LocalObjectStore.forReading(directory)
+                : new S3ObjectStore(s3(root.getConfig("spg99.object-storage.s3")));
+    }
+
+    private static void requireValid(Config root) throws IOException {
         Optional<Mistake> mistake = mistake(root);
         if (mistake.isPresent()) {
             throw new IOException(mistake.get().path() + " " + mistake.get().why());
         }
-        return isLocal(root)
-                ? new LocalObjectStore(directory)
-                : openS3(s3(root.getConfig("spg99.object-storage.s3")), meters);
     }
 
     private static S3ObjectStore openS3(S3Settings settings, MeterRegistry meters) throws IOException {

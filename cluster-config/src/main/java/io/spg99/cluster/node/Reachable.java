@@ -5,7 +5,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /** Whether anybody listens at a member's address. */
-final class Reachable {
+public final class Reachable {
 
     private static final int CONNECT_MILLIS = 500;
 
@@ -16,7 +16,7 @@ final class Reachable {
      *
      * @param member {@code host:port}
      */
-    static boolean is(String member) {
+    public static boolean is(String member) {
         int colon = member.lastIndexOf(':');
         try (Socket socket = new Socket()) {
             socket.connect(

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -21,8 +22,16 @@ import java.util.stream.Stream;
 public final class SafekeeperHome {
 
     private static final String MARKER = "node.json";
-    private static final Set<String> OURS =
-            Set.of(MARKER, "store.json", "store.json.tmp", "lock", "spare", "timelines", "logs", Safekeeper.SOCKET);
+    private static final Set<String> OURS = Set.of(
+            MARKER,
+            "store.json",
+            "store.json.tmp",
+            "lock",
+            "spare",
+            "timelines",
+            "logs",
+            Safekeeper.SOCKET,
+            RecoveryNumber.FILE);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private SafekeeperHome() {}
@@ -47,6 +56,33 @@ public final class SafekeeperHome {
         } catch (IOException e) {
             throw new UserError("cannot use the directory %s (%s): choose another with --data DIR"
                     .formatted(root, e.getMessage() == null ? e : e.getMessage()));
+        }
+    }
+
+    /**
+     * Marks a new directory with the node's recovery. A directory from before a recovery would claim a Safekeeper ID
+     * that a new one holds, or tell the others that they were replaced.
+     *
+     * @throws UserError if the directory was used under another recovery
+     */
+    static void requireRecovery(Path root, int recovery) throws IOException {
+        if (!Files.exists(root.resolve("store.json")) && !hasWal(root)) {
+            RecoveryNumber.write(root, recovery);
+        } else if (RecoveryNumber.read(root) != recovery) {
+            throw new UserError(("%s is a Safekeeper's directory from another recovery of the platform (%d, and this"
+                            + " node has %d), so its WAL is of no use: move it away, and start again")
+                    .formatted(root, RecoveryNumber.read(root), recovery));
+        }
+    }
+
+    /** Returns true if the Safekeeper in {@code root} has any timeline. */
+    public static boolean hasWal(Path root) throws IOException {
+        Path timelines = root.resolve("timelines");
+        if (!Files.isDirectory(timelines)) {
+            return false;
+        }
+        try (Stream<Path> content = Files.list(timelines)) {
+            return content.findAny().isPresent();
         }
     }
 

@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.Behavior;
 record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) implements PartNode.Part {
 
     static SafekeeperPart open(SafekeeperNodeSettings settings) throws IOException {
+        SafekeeperHome.requireRecovery(settings.directory(), settings.member().recovery());
         return new SafekeeperPart(
                 settings, PlatformPki.open(settings.pki(), Clock.systemUTC()).internal(TlsIdentity.SAFEKEEPER));
     }

@@ -6,6 +6,7 @@ import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,9 +28,11 @@ final class SafekeeperRole {
         TlsIdentity identity = node.pki().internal(TlsIdentity.SAFEKEEPER);
         for (String name : settings.safekeepers()) {
             SafekeeperId id = new SafekeeperId(name);
+            Path directory = settings.data().resolve("safekeepers").resolve(name);
+            SafekeeperHome.requireRecovery(directory, settings.member().recovery());
             SafekeeperSettings safekeeper = new SafekeeperSettings(
                     id,
-                    settings.data().resolve("safekeepers").resolve(name),
+                    directory,
                     settings.member().bind(),
                     settings.doors().wal(),
                     settings.member().host(),

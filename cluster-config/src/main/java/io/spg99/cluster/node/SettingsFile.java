@@ -101,6 +101,11 @@ public final class SettingsFile {
         return settings;
     }
 
+    /** Returns true if the file is for {@link #readNode}. */
+    public static boolean isOfNode(Path file) {
+        return new SettingsSyntax(file).parse().hasPath("spg99.node.roles");
+    }
+
     /** @param decided why a setting cannot be in it */
     private static Config read(Path file, Function<String, Optional<String>> decided) {
         SettingsSyntax syntax = new SettingsSyntax(file);

@@ -54,8 +54,8 @@ public final class PlatformPki implements Identities {
     /** Name of the files of what clients from outside are shown. */
     public static final String GATEWAY_SERVER = "gateway-server";
 
-    static final String CA = "ca.crt";
-    private static final String CA_KEY = "ca.key";
+    public static final String CA = "ca.crt";
+    public static final String CA_KEY = "ca.key";
 
     private static final int CA_DAYS = 3650;
     private static final int CERTIFICATE_DAYS = 730;

@@ -15,7 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -46,13 +46,11 @@ public final class SystemTimeline {
     /** Far more than a record has. */
     private static final int MOST_RECORD_BYTES = 1 << 20;
 
-    private static final int UNKNOWN = -1;
-
     private static final Pattern SUCCESSOR_KEY = Pattern.compile(".*/([0-9]{9})/begin");
 
     private final ObjectStore objects;
     private final TimelineId id;
-    private final AtomicInteger recovery = new AtomicInteger(UNKNOWN);
+    private final int recovery;
 
     @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
     private record Begin(
@@ -82,7 +80,14 @@ public final class SystemTimeline {
         Base make(TimelineId timeline) throws IOException;
     }
 
+    /** For a node of a platform that was never recovered, or for a caller that is no node. */
     public SystemTimeline(ObjectStore objects, TimelineId id) {
+        this(objects, id, 0);
+    }
+
+    /** @param recovery the one that this node's cluster belongs to */
+    public SystemTimeline(ObjectStore objects, TimelineId id, int recovery) {
+        this.recovery = recovery;
         this.objects = objects;
         this.id = id;
     }
@@ -108,14 +113,32 @@ public final class SystemTimeline {
     }
 
     /**
-     * Returns the number of the recovery that this node belongs to; 0 if there never was one. The first call reads it,
-     * and it stays the same for this object, so a node's system database and its Database actors always agree on it.
+     * Returns the number of the recovery that this node belongs to; 0 if there never was one. All members of a
+     * cluster have the same number, so the system database and the Database actors always agree on it.
      */
-    public int recovery() throws IOException {
-        if (recovery.get() == UNKNOWN) {
-            recovery.compareAndSet(UNKNOWN, latestRecovery());
+    public int recovery() {
+        return recovery;
+    }
+
+    /** Returns true if object storage has this platform. */
+    public boolean exists() throws IOException {
+        return objects.exists(key(0, "begin"));
+    }
+
+    /** Returns why this node must not run; empty if it belongs to the current recovery. */
+    public Optional<String> mismatch() throws IOException {
+        int latest = latestRecovery();
+        if (latest > recovery) {
+            return Optional.of(("the platform was recovered from its bucket (recovery %d), and this node is from before"
+                            + " that: empty its data directory and join again. If 'spg99 recover' was interrupted here,"
+                            + " run it again")
+                    .formatted(latest));
         }
-        return recovery.get();
+        return latest == recovery
+                ? Optional.empty()
+                : Optional.of(("this node belongs to recovery %d of its platform, which object storage does not have:"
+                                + " give it the same spg99.object-storage settings as 'spg99 recover' had")
+                        .formatted(recovery));
     }
 
     /** Returns the highest number that object storage has now. */
@@ -134,17 +157,14 @@ public final class SystemTimeline {
 
     /** Returns the base of this node's recovery. A new platform stores its first base, and the first writer wins. */
     Base base(NewBase bases) throws IOException {
-        int own = recovery();
-        int latest = latestRecovery();
-        if (latest != own) {
-            throw new IOException(("the platform was recovered from its bucket after this node started, so stop this"
-                            + " node: own recovery=%d latest=%d")
-                    .formatted(own, latest));
+        Optional<String> mismatch = mismatch();
+        if (mismatch.isPresent()) {
+            throw new IOException(mismatch.get());
         }
-        if (own == 0 && !objects.exists(key(0, "begin"))) {
+        if (recovery == 0 && !exists()) {
             objects.putIfAbsent(key(0, "begin"), encode(Begin.of(bases.make(id))));
         }
-        return base(own);
+        return base(recovery);
     }
 
     /**
@@ -184,7 +204,7 @@ public final class SystemTimeline {
     /** Returns the timelines that the system database had before this node's recovery, the newest first. */
     List<TimelineId> formerTimelines() throws IOException {
         List<TimelineId> former = new ArrayList<>();
-        for (int number = recovery() - 1; number >= 0; number--) {
+        for (int number = recovery - 1; number >= 0; number--) {
             former.add(base(number).timeline().timeline());
         }
         return former;
@@ -223,10 +243,10 @@ public final class SystemTimeline {
     }
 
     boolean isCreated() throws IOException {
-        return isCreated(recovery());
+        return isCreated(recovery);
     }
 
     void setCreated() throws IOException {
-        objects.putIfAbsent(key(recovery(), "created"), new byte[0]);
+        objects.putIfAbsent(key(recovery, "created"), new byte[0]);
     }
 }

@@ -88,7 +88,7 @@ class SystemTimelineTest {
     }
 
     private SystemTimeline restarted() throws IOException {
-        return new SystemTimeline(new LocalObjectStore(directory), timeline.id());
+        return new SystemTimeline(new LocalObjectStore(directory), timeline.id(), timeline.latestRecovery());
     }
 
     private Base recover(int number) throws IOException {
@@ -135,7 +135,7 @@ class SystemTimelineTest {
         assertEquals(0, timeline.recovery());
         assertTrue(assertThrows(IOException.class, () -> timeline.base(this::make))
                 .getMessage()
-                .contains("recovered from its bucket after this node started"));
+                .contains("this node is from before"));
     }
 
     @Test

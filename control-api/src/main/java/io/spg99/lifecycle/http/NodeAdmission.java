@@ -39,9 +39,21 @@ public interface NodeAdmission {
      * @param certificates   in PEM, by name as in the request
      * @param systemTimeline of the system database
      * @param control        for nodes with role control alone
+     * @param recovery       how often the platform was recovered from its bucket
      */
     record Papers(
-            String caCertificate, Map<String, String> certificates, String systemTimeline, Optional<Keys> control) {}
+            String caCertificate,
+            Map<String, String> certificates,
+            String systemTimeline,
+            Optional<Keys> control,
+            int recovery) {
+
+        /** Of a platform that was never recovered. */
+        public Papers(
+                String caCertificate, Map<String, String> certificates, String systemTimeline, Optional<Keys> control) {
+            this(caCertificate, certificates, systemTimeline, control, 0);
+        }
+    }
 
     /**
      * What the platform is.

@@ -189,6 +189,9 @@ final class NodeRoutes {
         json.put("ca", papers.caCertificate());
         json.put("certificates", papers.certificates());
         json.put("system_timeline", papers.systemTimeline());
+        if (papers.recovery() > 0) {
+            json.put("recovery", papers.recovery());
+        }
         papers.control().ifPresent(keys -> {
             json.put("ca_key", keys.caKey());
             json.put("master_key", keys.masterKey());

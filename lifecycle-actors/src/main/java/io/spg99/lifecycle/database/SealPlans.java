@@ -71,7 +71,8 @@ final class SealPlans {
                 afterRecovery(base.timeline().timeline(), recovery),
                 base.image(),
                 base.timeline(),
-                new SealRequest.Cut(Window.archivedEnd(database, known), Optional.empty(), Optional.empty()),
+                // If the bucket has lost WAL, the database gets what is left, as 'spg99 recover' has reported.
+                new SealRequest.Cut(base.timeline().end(), Optional.empty(), Optional.empty()),
                 beyond(database, known),
                 SealRequest.Contents.UNCHANGED,
                 owner(database));

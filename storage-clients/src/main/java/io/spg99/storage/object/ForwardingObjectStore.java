@@ -66,6 +66,11 @@ public abstract class ForwardingObjectStore implements ObjectStore {
     }
 
     @Override
+    public List<String> listDirectories(String prefix) throws IOException {
+        return next.listDirectories(prefix);
+    }
+
+    @Override
     public long size(String prefix) throws IOException {
         return next.size(prefix);
     }

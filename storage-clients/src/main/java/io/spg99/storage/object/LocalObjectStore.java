@@ -41,11 +41,20 @@ public final class LocalObjectStore implements ObjectStore {
 
     /** @throws IOException if the directory cannot be created or written */
     public LocalObjectStore(Path root) throws IOException {
-        this.root = root.toAbsolutePath().normalize();
-        this.temporary = this.root.resolve(TEMPORARY);
+        this(root.toAbsolutePath().normalize(), TEMPORARY);
         DurableFiles.createDirectories(temporary);
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
         removeAbandoned();
+    }
+
+    private LocalObjectStore(Path root, String temporary) {
+        this.root = root;
+        this.temporary = root.resolve(temporary);
+    }
+
+    /** Opens a directory without creating or cleaning anything in it. One that does not exist has no objects. */
+    public static LocalObjectStore forReading(Path root) {
+        return new LocalObjectStore(root.toAbsolutePath().normalize(), TEMPORARY);
     }
 
     private void removeAbandoned() throws IOException {
@@ -210,6 +219,18 @@ public final class LocalObjectStore implements ObjectStore {
             }
         });
         return keys.stream().sorted().toList();
+    }
+
+    @Override
+    public List<String> listDirectories(String prefix) throws IOException {
+        try (Stream<Path> entries = Files.list(path(prefix.substring(0, prefix.length() - 1)))) {
+            return entries.filter(Files::isDirectory)
+                    .map(entry -> String.valueOf(entry.getFileName()))
+                    .sorted()
+                    .toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
     }
 
     @Override

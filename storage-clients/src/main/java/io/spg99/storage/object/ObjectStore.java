@@ -86,6 +86,21 @@ public interface ObjectStore {
         return list(prefix).stream().filter(key -> key.compareTo(after) > 0).toList();
     }
 
+    /**
+     * Returns, sorted, the words that follow {@code prefix} in the names of objects and are followed by a slash. The
+     * cost follows the number of these words.
+     *
+     * @param prefix ends with a slash
+     */
+    default List<String> listDirectories(String prefix) throws IOException {
+        return list(prefix).stream()
+                .filter(key -> key.indexOf('/', prefix.length()) > 0)
+                .map(key -> key.substring(prefix.length(), key.indexOf('/', prefix.length())))
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     /** Bytes of all objects whose names begin with {@code prefix}. */
     long size(String prefix) throws IOException;
 

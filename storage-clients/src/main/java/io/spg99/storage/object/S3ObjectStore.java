@@ -436,6 +436,24 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .toList();
     }
 
+    @Override
+    public List<String> listDirectories(String start) throws IOException {
+        String name = prefix + start;
+        try {
+            return client
+                    .listObjectsV2Paginator(
+                            request -> request.bucket(bucket).prefix(name).delimiter("/"))
+                    .commonPrefixes()
+                    .stream()
+                    .map(common -> common.prefix()
+                            .substring(name.length(), common.prefix().length() - 1))
+                    .sorted()
+                    .toList();
+        } catch (SdkException e) {
+            throw failed("listed", name, e);
+        }
+    }
+
     private List<String> keys(List<S3Object> objects) {
         return objects.stream()
                 .map(object -> object.key().substring(prefix.length()))

@@ -1,0 +1,89 @@
+package io.spg99.cluster.cli;
+
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.recovery.Recovery;
+import io.spg99.compute.log.ShownText;
+import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code ./spg99 recover}. */
+@Command(
+        name = "recover",
+        description = {
+            "Rebuild a platform whose Safekeepers are lost, from its bucket and its key file.",
+            "It reports the last recovered commit of each database, and exits with 1 if any cannot be recovered."
+        },
+        footer = {
+            "spg99 recover --keys platform.keys --check",
+            "spg99 recover --keys platform.keys --data restored",
+            "spg99 recover --keys platform.keys --config node.conf"
+        },
+        mixinStandardHelpOptions = true,
+        sortOptions = false)
+final class RecoverCommand implements Callable<Integer> {
+
+    private static final String CONFIRMATION = "recover";
+
+    @Option(names = "--keys", paramLabel = "FILE", required = true, description = "The file of 'spg99 backup keys'.")
+    private Path keys = Path.of("");
+
+    @Mixin
+    private SiteOptions options = new SiteOptions();
+
+    @Option(
+            names = "--check",
+            description = "Only prove that a recovery would work. It changes nothing, and the platform may be running.")
+    private boolean check;
+
+    @Option(
+            names = "--replay",
+            description = "Also replay each database with PostgreSQL, as its recovery will. This takes longer.")
+    private boolean replay;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask for confirmation.")
+    private boolean yes;
+
+    @Option(names = "--force", description = "Recover although the platform seems to be running.")
+    private boolean force;
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Override
+    public Integer call() throws IOException {
+        if (!check && !yes && System.console() == null) {
+            throw new UserError("there is no terminal to ask for confirmation: add --yes to recover, or --check to"
+                    + " change nothing");
+        }
+        Recovery recovery = Recovery.open(options.site(), keys, options.passphrase(), replay, this::say);
+        boolean complete = check ? recovery.check() : recovery.recover(force, this::confirm);
+        return complete ? 0 : 1;
+    }
+
+    private boolean confirm() {
+        Console terminal = System.console();
+        if (yes || terminal == null) {
+            return yes;
+        }
+        String typed = terminal.readLine("Type '%s' to continue: ", CONFIRMATION);
+        return typed != null && typed.strip().equalsIgnoreCase(CONFIRMATION);
+    }
+
+    /** The lines quote what is in the bucket. */
+    private void say(String line) {
+        if (spec != null) {
+            spec.commandLine().getOut().println(ShownText.harmless(line));
+            spec.commandLine().getOut().flush();
+        }
+    }
+}

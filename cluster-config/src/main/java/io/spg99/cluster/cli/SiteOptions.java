@@ -1,0 +1,35 @@
+package io.spg99.cluster.cli;
+
+import io.spg99.cluster.recovery.Passphrase;
+import io.spg99.cluster.recovery.Site;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that {@code backup keys} and {@code recover} share. */
+final class SiteOptions {
+
+    @Option(names = "--data", paramLabel = "DIR", description = "The data directory of 'spg99 dev' (default: .spg99).")
+    private @Nullable Path data;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The file of a control node, or the settings file of 'spg99 dev'.")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "Read the passphrase from a file (default: " + Passphrase.VARIABLE + ", else a prompt).")
+    private @Nullable Path passphraseFile;
+
+    Site site() {
+        return Site.of(Optional.ofNullable(data), Optional.ofNullable(config));
+    }
+
+    Passphrase passphrase() {
+        return Passphrase.from(Optional.ofNullable(passphraseFile));
+    }
+}

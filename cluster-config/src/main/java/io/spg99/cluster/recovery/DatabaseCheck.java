@@ -1,0 +1,153 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.cluster.recovery.Assessment.Verdict;
+import io.spg99.lifecycle.database.StoredDatabase;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.nodes.pageserver.CommitReader;
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.retention.HistoryChecker;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds out what the bucket can bring back of each database. It only reads the bucket. Blocks. */
+final class DatabaseCheck {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseCheck.class);
+
+    /** A check mostly waits for the bucket, and holds one manifest and some megabytes of WAL. */
+    private static final int CHECKS_AT_ONCE = 8;
+
+    private static final int REPLAYS_AT_ONCE = 2;
+    private static final int REQUESTS_AT_ONCE = 8;
+
+    private static final Duration CHECK_LIMIT = Duration.ofMinutes(10);
+    private static final Duration REPLAY_LIMIT = Duration.ofHours(1);
+
+    private final ObjectStore bucket;
+    private final Workspace workspace;
+    private final boolean replay;
+
+    /** @param replay each database is also sealed, in an overlay */
+    DatabaseCheck(ObjectStore bucket, Workspace workspace, boolean replay) {
+        this.bucket = bucket;
+        this.workspace = workspace;
+        this.replay = replay;
+    }
+
+    List<Assessment> checkAll(List<CatalogReader.Entry> entries) throws IOException {
+        return Parallel.map(entries, replay ? REPLAYS_AT_ONCE : CHECKS_AT_ONCE, this::checkInTime);
+    }
+
+    private Assessment checkInTime(CatalogReader.Entry entry) throws IOException {
+        Duration limit = replay ? REPLAY_LIMIT : CHECK_LIMIT;
+        FutureTask<Assessment> check = new FutureTask<>(() -> check(entry));
+        Thread.ofPlatform().daemon().name("database-check").start(check);
+        try {
+            return check.get(limit.toSeconds(), TimeUnit.SECONDS);
+        } catch (TimeoutException e) {
+            return Assessment.of(
+                    entry.owner(), Verdict.LOST, "its check took over %d minutes".formatted(limit.toMinutes()));
+        } catch (ExecutionException e) {
+            LOG.warn(
+                    "the check of a database failed: database={}", entry.owner().databaseId(), e);
+            Throwable cause = e.getCause();
+            return Assessment.of(
+                    entry.owner(),
+                    Verdict.LOST,
+                    cause instanceof IOException ? String.valueOf(cause.getMessage()) : String.valueOf(cause));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the check was interrupted");
+        } finally {
+            check.cancel(true);
+        }
+    }
+
+    private Assessment check(CatalogReader.Entry entry) throws IOException {
+        TimelineOwner owner = entry.owner();
+        StoredDatabase stored = entry.stored()
+                .orElseThrow(() -> new IOException("its events cannot be read; a newer SPG99 may have written them"));
+        if (stored.deleting()) {
+            return Assessment.of(owner, Verdict.UNFINISHED, "it was being deleted");
+        }
+        if (stored.base().isEmpty()) {
+            return Assessment.of(owner, Verdict.UNFINISHED, "it was being created");
+        }
+        Base base = stored.base().get();
+        if (new Pins(bucket).isDeleted(base.timeline().timeline())) {
+            return Assessment.of(owner, Verdict.UNFINISHED, "its data was deleted after the catalog's last commit");
+        }
+        return checkTimeline(owner, base, stored.knownEnd());
+    }
+
+    private Assessment checkTimeline(TimelineOwner owner, Base base, Lsn inJournal) throws IOException {
+        TimelineBase timeline = base.timeline();
+        SnapshotStore snapshots = new SnapshotStore(bucket, timeline.timeline());
+        WalArchive archive = new WalArchive(bucket, timeline.timeline(), timeline.segmentSize());
+        // The snapshots are listed first, because a running platform archives WAL before it publishes its snapshot.
+        Lsn known = snapshots.names().stream().map(SnapshotStore::endOf).reduce(inJournal, Lsn::max);
+        WalArchive.End wal = archive.end(timeline);
+        workspace.requireImage(base.image());
+        Lsn replayFrom = requireStart(snapshots, timeline, wal.end());
+        archive.read(timeline, wal.history(), replayFrom, wal.end(), (at, bytes) -> {});
+        Commits commits = new CommitReader(bucket).read(timeline, Instant.now(), Optional.empty(), 1);
+        if (replay) {
+            try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
+                TimelineId trial = new TimelineId(UUID.randomUUID().toString().replace("-", ""));
+                workspace.seal(rehearsal.objects(), trial, base, wal.end(), owner);
+            }
+        }
+        Optional<String> missing = known.isAfter(wal.end())
+                ? Optional.of("its WAL went on to %s, but the bucket lacks that part".formatted(known))
+                : new HistoryChecker(bucket)
+                        .complete(timeline.timeline()).stream()
+                                .findFirst()
+                                .map(finding -> "its history is damaged: " + finding.what());
+        return new Assessment(
+                owner,
+                missing.isPresent() ? Verdict.INCOMPLETE : Verdict.RECOVERABLE,
+                Optional.of(new Assessment.Reach(timeline, commits.end(), commits.lastCommitAt())),
+                missing.orElse(""));
+    }
+
+    /** Checks the snapshot that a seal at {@code end} starts from, and returns where its replay begins. */
+    private Lsn requireStart(SnapshotStore snapshots, TimelineBase timeline, Lsn end) throws IOException {
+        Optional<Manifest> start = snapshots.newestUpTo(end);
+        if (start.isEmpty()) {
+            if (!new Pins(bucket).beginsOnImage(timeline.timeline())) {
+                throw new FileNotFoundException("it has no readable snapshot whose WAL is in the bucket");
+            }
+            return timeline.start();
+        }
+        Parallel.map(snapshots.objectsOf(start.get()), REQUESTS_AT_ONCE, this::requireObject);
+        return start.get().walStart();
+    }
+
+    /** Reading the last byte also finds an object that is cut short. */
+    private byte[] requireObject(StoredObject object) throws IOException {
+        return bucket.read(object.key(), object.bytes() - 1, 1);
+    }
+}

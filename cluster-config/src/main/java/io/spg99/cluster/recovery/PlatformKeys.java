@@ -1,0 +1,85 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.files.DurableFiles;
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What a platform needs that is not in its bucket. Every other file in {@code secrets/} and {@code pki/} is made again
+ * from these. The bucket's credentials are left out: they are rotated, and the file must not give access to the data.
+ *
+ * @param masterKey in Base64
+ * @param apiKey the first API key's random bytes, in Base64
+ * @param caCertificate in PEM, as is {@code caKey}
+ * @param bucket the settings that named the bucket when the keys were saved; empty for a local directory
+ */
+record PlatformKeys(String masterKey, String apiKey, String caCertificate, String caKey, Map<String, String> bucket) {
+
+    PlatformKeys {
+        bucket = Collections.unmodifiableMap(new TreeMap<>(bucket));
+    }
+
+    /**
+     * Reads a data directory without changing or locking it.
+     *
+     * @throws UserError if it is not that of {@code dev} or of a control node
+     */
+    static PlatformKeys read(Path data, Map<String, String> bucket) throws IOException {
+        Path pki = DataDirectory.pki(data);
+        Path masterKey = DataDirectory.secretFile(data, DataDirectory.MASTER_KEY);
+        Path apiKey = DataDirectory.secretFile(data, DataDirectory.API_KEY);
+        if (Files.isDirectory(data) && !Files.isReadable(data)) {
+            throw new UserError("cannot read %s: run this command as the user that runs the platform".formatted(data));
+        }
+        if (!Files.exists(masterKey) || !Files.exists(apiKey) || !PlatformPki.isWholeIn(pki)) {
+            throw new UserError(("%s has no keys of a platform: name the directory of 'spg99 dev' with --data DIR, or"
+                            + " the file of a control node that has run with --config FILE")
+                    .formatted(data));
+        }
+        return new PlatformKeys(
+                Files.readString(masterKey).strip(),
+                Files.readString(apiKey).strip(),
+                Files.readString(pki.resolve(PlatformPki.CA)),
+                Files.readString(pki.resolve(PlatformPki.CA_KEY)),
+                bucket);
+    }
+
+    /** Returns the id under which the bucket has this platform's system database. */
+    TimelineId platform() {
+        return SystemTimeline.id(Base64.getDecoder().decode(masterKey));
+    }
+
+    /** Returns true if the data directory has a master key or a CA, and it is not this platform's. */
+    boolean conflictWith(Path data) throws IOException {
+        return differs(DataDirectory.secretFile(data, DataDirectory.MASTER_KEY), masterKey)
+                || differs(DataDirectory.pki(data).resolve(PlatformPki.CA), caCertificate);
+    }
+
+    private static boolean differs(Path file, String content) throws IOException {
+        return Files.exists(file) && !Files.readString(file).strip().equals(content.strip());
+    }
+
+    /** Repeating it is harmless. */
+    void restore(DataDirectory directory) throws IOException {
+        directory.keep(DataDirectory.MASTER_KEY, Base64.getDecoder().decode(masterKey));
+        directory.keep(DataDirectory.API_KEY, Base64.getDecoder().decode(apiKey));
+        DurableFiles.createPrivateDirectory(directory.pki());
+        PlatformPki.adopt(directory.pki(), caCertificate, Optional.of(caKey));
+    }
+
+    @Override
+    public String toString() {
+        return "PlatformKeys[]";
+    }
+}

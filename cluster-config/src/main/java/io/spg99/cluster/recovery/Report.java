@@ -1,0 +1,108 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.cluster.recovery.Assessment.Verdict;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.CorruptSnapshotException;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** What a recovery brings back: the catalog, and each of its databases. */
+record Report(Survey survey, List<Assessment> databases) {
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
+
+    /** No tenant or database can have this name. */
+    private static final String CATALOG = "(catalog)";
+
+    /** Another platform under the same prefix may have thousands. */
+    private static final int MOST_UNKNOWN = 100;
+
+    Stream<Assessment> all() {
+        return Stream.concat(Stream.of(survey.catalog()), databases.stream());
+    }
+
+    long count(Verdict verdict) {
+        return databases.stream().filter(it -> it.verdict() == verdict).count();
+    }
+
+    boolean hasProblem() {
+        return all().anyMatch(Assessment::isProblem);
+    }
+
+    static String format(Instant time) {
+        return TIME.format(time);
+    }
+
+    void print(ObjectStore bucket, Consumer<String> say) throws IOException {
+        int width = databases.stream().mapToInt(it -> it.name().length()).reduce(CATALOG.length(), Math::max);
+        String columns = "%-" + width + "s  %-23s  %-12s  %s";
+        say.accept("");
+        say.accept(columns.formatted("DATABASE", "LAST COMMIT (UTC)", "LSN", "RESULT"));
+        say.accept(row(columns, CATALOG, survey.catalog()));
+        databases.forEach(assessment -> say.accept(row(columns, assessment.name(), assessment)));
+        say.accept("");
+        printUnknownTimelines(bucket, say);
+    }
+
+    private static String row(String columns, String name, Assessment assessment) {
+        return columns.formatted(
+                name,
+                assessment
+                        .reach()
+                        .flatMap(Assessment.Reach::lastCommitAt)
+                        .map(Report::format)
+                        .orElse("-"),
+                assessment.reach().map(reach -> reach.end().toString()).orElse("-"),
+                switch (assessment.verdict()) {
+                    case RECOVERABLE -> "ok";
+                    case UNFINISHED -> assessment.note();
+                    case INCOMPLETE -> "INCOMPLETE: " + assessment.note();
+                    case LOST -> "FAILED: " + assessment.note();
+                });
+    }
+
+    private void printUnknownTimelines(ObjectStore bucket, Consumer<String> say) throws IOException {
+        Set<TimelineId> known = new HashSet<>(survey.timelines());
+        known.add(survey.successor());
+        known.addAll(new Pins(bucket).timelines(Pins.DELETED));
+        List<TimelineId> unknown = bucket.listDirectories("timelines/").stream()
+                .filter(name -> name.matches("[0-9a-f]{32}"))
+                .map(TimelineId::new)
+                .filter(timeline -> !known.contains(timeline))
+                .toList();
+        if (unknown.isEmpty()) {
+            return;
+        }
+        say.accept("The catalog does not know these timelines. They were made after its last commit, or belong to");
+        say.accept("another platform. A recovery neither uses nor deletes them:");
+        for (TimelineId timeline : unknown.subList(0, Math.min(unknown.size(), MOST_UNKNOWN))) {
+            say.accept("  timelines/%s/  %s".formatted(timeline, owner(bucket, timeline)));
+        }
+        if (unknown.size() > MOST_UNKNOWN) {
+            say.accept("  and %d more".formatted(unknown.size() - MOST_UNKNOWN));
+        }
+        say.accept("");
+    }
+
+    private static String owner(ObjectStore bucket, TimelineId timeline) throws IOException {
+        try {
+            return Origin.read(bucket, timeline)
+                    .map(origin -> "%s/%s, made at %s UTC"
+                            .formatted(origin.owner().tenant(), origin.owner().name(), format(origin.madeAt())))
+                    .orElse("a new database of unknown name");
+        } catch (CorruptSnapshotException e) {
+            return "its origin is damaged";
+        }
+    }
+}

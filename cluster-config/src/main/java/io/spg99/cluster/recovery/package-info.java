@@ -1,0 +1,5 @@
+/** {@code spg99 backup keys} and {@code spg99 recover}: a platform is rebuilt from its bucket and one file of keys. */
+@NullMarked
+package io.spg99.cluster.recovery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,160 @@
+package io.spg99.cluster.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.files.RecoveryNumber;
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.PlatformPki;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The parts of {@code backup keys} and {@code recover} that need no PostgreSQL. */
+class KeyBackupTest {
+
+    private static final String WORDS = " correct horse ";
+
+    private static final Passphrase GIVEN = new Passphrase(Optional.empty(), Optional.of(WORDS), Optional.empty());
+
+    @TempDir
+    private Path directory;
+
+    private final List<String> said = new ArrayList<>();
+    private Path data;
+    private Path file;
+
+    @BeforeEach
+    void makePlatform() throws IOException {
+        data = directory.resolve("data");
+        file = directory.resolve("platform.keys");
+        try (DataDirectory platform = DataDirectory.open(DataDirectory.lock(data), false)) {
+            platform.secret(DataDirectory.MASTER_KEY, 32);
+            platform.apiKey();
+            PlatformPki.open(platform.pki(), Clock.systemUTC());
+        }
+    }
+
+    private static Site dev(Path data) {
+        return Site.of(Optional.of(data), Optional.empty());
+    }
+
+    private Site configured(String settings) throws IOException {
+        return Site.of(Optional.empty(), Optional.of(Files.writeString(directory.resolve("node.conf"), settings)));
+    }
+
+    private static Passphrase typed(String... lines) {
+        Iterator<String> typing = List.of(lines).iterator();
+        return new Passphrase(Optional.empty(), Optional.empty(), Optional.of(prompt -> typing.next()));
+    }
+
+    private static void assertRefused(String hint, Executable call) {
+        String message = assertThrows(UserError.class, call).getMessage();
+        assertTrue(message.contains(hint), message);
+    }
+
+    private Recovery open(Site site, Map<String, String> bucket) throws IOException {
+        Files.writeString(
+                file,
+                KeyFile.encrypt(PlatformKeys.read(data, bucket), WORDS, new KeyFile.Cost(8, 1, 1), new Random(1)));
+        return Recovery.open(site, file, GIVEN, false, said::add);
+    }
+
+    private static void putPlatform(Path data, String id) throws IOException {
+        Files.createFile(
+                Files.createDirectories(data.resolve("objects/system/" + id)).resolve("begin"));
+    }
+
+    @Test
+    void theFileIsPrivate_isNotReplacedByAccident_andRestoresTheSameKeys() throws IOException {
+        KeyBackup.write(dev(data), file, GIVEN, false, said::add);
+
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+        assertRefused("--force", () -> KeyBackup.write(dev(data), file, GIVEN, false, said::add));
+        assertRefused("not a regular file", () -> KeyBackup.write(dev(data), data, GIVEN, true, said::add));
+        assertRefused("has no keys", () -> KeyBackup.write(dev(directory), file, GIVEN, true, said::add));
+        Path other = directory.resolve("other");
+        try (DataDirectory restored = DataDirectory.open(DataDirectory.lock(other), false)) {
+            KeyFile.parse("f", Files.readString(file)).decrypt(WORDS).restore(restored);
+        }
+        assertEquals(PlatformKeys.read(data, Map.of()), PlatformKeys.read(other, Map.of()));
+    }
+
+    @Test
+    void theBucketsPlaceIsSaved_butNotItsCredentials() throws IOException {
+        Site site = configured("spg99.object-storage { kind = s3, s3 { bucket = b, access-key = k, secret-key = s } }");
+
+        assertEquals("b", site.bucketSettings().get("spg99.object-storage.s3.bucket"));
+        assertFalse(site.bucketSettings().toString().contains("-key"));
+    }
+
+    @Test
+    void aPassphraseLosesWhatEditorsAdd_andIsTypedTwice() throws IOException {
+        Path saved = Files.writeString(directory.resolve("passphrase"), "\uFEFF" + WORDS + "\r\n\r\n");
+
+        assertEquals(WORDS, new Passphrase(Optional.of(saved), Optional.of("other"), Optional.empty()).choose());
+        assertEquals(WORDS, typed(WORDS, WORDS).choose());
+        assertRefused("differ", typed(WORDS, "something else")::choose);
+        assertRefused("at least 8", typed("short")::choose);
+        assertRefused("not valid text", typed("caf\uFFFD au lait")::read);
+        assertRefused(Passphrase.VARIABLE, new Passphrase(Optional.empty(), Optional.empty(), Optional.empty())::read);
+    }
+
+    @Test
+    void givenTheWrongBucket_thenRecoverSaysWhichMistakeItIs_andCreatesNothing() throws IOException {
+        Path empty = directory.resolve("empty");
+        Recovery recovery = open(dev(empty), Map.of("spg99.object-storage.s3.bucket", "prod"));
+
+        assertRefused("is empty", recovery::check);
+        assertRefused("spg99.object-storage.s3.bucket = \"prod\"", () -> recovery.recover(false, () -> true));
+        assertFalse(Files.exists(empty));
+        putPlatform(empty, "ab".repeat(16));
+        assertRefused("another platform", recovery::check);
+    }
+
+    @Test
+    void givenADirectoryOrANodeThatMustNotBeRecovered_thenItIsRefused() throws IOException {
+        putPlatform(data, PlatformKeys.read(data, Map.of()).platform().value());
+        Recovery recovery = open(dev(data), Map.of());
+
+        Files.createDirectories(data.resolve("safekeepers/sk2/timelines/any"));
+        assertRefused("still has a Safekeeper's WAL", () -> recovery.recover(true, () -> true));
+        Files.writeString(data.resolve("secrets/master.key"), "AQID");
+        assertRefused("keys of another platform", () -> recovery.recover(true, () -> true));
+        Recovery gateway = open(configured("spg99.node.roles = [gateway]"), Map.of());
+        assertRefused("only the first machine", () -> gateway.recover(true, () -> true));
+        Site ownCatalog = configured("spg99.catalog.url = \"postgres://localhost/catalog\"");
+        assertRefused("spg99.catalog.url", () -> open(ownCatalog, Map.of()));
+    }
+
+    @Test
+    void whenADirectoryEntersARecovery_thenItsCacheGoes_andEarlierProgramsRefuseIt() throws IOException {
+        Path cached = Files.createDirectories(data.resolve("page-cache/chunk"));
+        try (DataDirectory node = DataDirectory.open(DataDirectory.lock(data), false)) {
+            node.enterRecovery(0);
+            assertTrue(Files.exists(cached));
+
+            node.enterRecovery(2);
+        }
+
+        assertFalse(Files.exists(cached));
+        assertEquals("2\n", Files.readString(data.resolve("pki").resolve(RecoveryNumber.FILE)));
+        assertTrue(Files.readString(data.resolve("spg99.json")).contains("\"format\":2"));
+        DataDirectory.open(DataDirectory.lock(data), false).close();
+    }
+}

@@ -15,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -48,6 +49,7 @@ final class Api {
 
     private final Server server;
     private final Command command;
+    private final ServerClock clock = new ServerClock();
 
     /** @param command the command in whose terms errors are told */
     Api(Server server, Command command) {
@@ -68,6 +70,14 @@ final class Api {
         return server;
     }
 
+    /** Returns the server's time, so that a wrong clock on this machine does not move a relative time. */
+    Instant now() {
+        if (!clock.isSet()) {
+            send("GET", "/v2/health", "");
+        }
+        return clock.now();
+    }
+
     /** A path of these parts, whatever characters they have. */
     static String path(String... parts) {
         return Arrays.stream(parts).map(part -> "/" + encode(part)).collect(Collectors.joining());
@@ -85,7 +95,7 @@ final class Api {
                 pairs.add(query[i] + "=" + encode(query[i + 1]));
             }
         }
-        return pairs.isEmpty() ? path : path + "?" + String.join("&", pairs);
+        return pairs.isEmpty() ? path : path + (path.contains("?") ? "&" : "?") + String.join("&", pairs);
     }
 
     Json get(String path) {
@@ -166,8 +176,9 @@ final class Api {
         return connection;
     }
 
-    private static Answer answer(HttpURLConnection connection) throws IOException {
+    private Answer answer(HttpURLConnection connection) throws IOException {
         int status = connection.getResponseCode();
+        clock.set(Optional.ofNullable(connection.getHeaderField("Date")));
         try (InputStream body = status >= 400 ? connection.getErrorStream() : connection.getInputStream()) {
             return new Answer(status, body == null ? "" : text(body));
         }
@@ -276,11 +287,7 @@ final class Api {
                                         .formatted(server.url(), server.keyOrigin()));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
-                Failure.failed(
-                        knows(path)
-                                ? Refusals.notFound(path, message)
-                                : "%s is too old for 'spg99 %s': this command needs a newer server"
-                                        .formatted(server.url(), command.name()));
+                Failure.failed(knows(path) ? Refusals.notFound(path, message) : tooOld());
             default -> {
                 if (answer.text().contains("\"OperationDisabled\"")) {
                     yield Failure.notAllowed(message);
@@ -290,6 +297,11 @@ final class Api {
                         : Failure.failed(message);
             }
         };
+    }
+
+    String tooOld() {
+        return "%s is too old for 'spg99 %s': this command needs a newer server"
+                .formatted(server.url(), command.name());
     }
 
     /** The key is valid, but lacks a right. */

@@ -18,7 +18,9 @@ final class ApplyCommand {
         return Command.of("apply", "", "Create and change tenants and databases to match a file.", ApplyCommand::run)
                 .option("-f, --file FILE", "The file, in YAML or JSON; '-' is standard input.")
                 .option("--dry-run", "Check the file and print the changes, but do not make them.")
-                .option("--prune", "Also delete every tenant and database that the file does not name.")
+                .option(
+                        "--prune",
+                        "Also delete the tenants and databases that the file does not name, except branches.")
                 .option("-y, --yes", "Do not ask for confirmation before --prune deletes.")
                 .examples("-f platform.yaml", "-f platform.yaml --prune --dry-run");
     }
@@ -95,6 +97,8 @@ final class ApplyCommand {
                 difference(tenant.name(), database, databases.remove(database.name()))
                         .ifPresent(changes::add);
             }
+            // A file cannot declare a branch, so its silence about one means nothing.
+            databases.values().removeIf(database -> !database.get("parent").isNull());
             for (String name : living(databases)) {
                 deletions.add(new Change(
                         Kind.DELETE_DATABASE, tenant.name() + "/" + name, "", path + Api.path(name), Json.NULL));

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 /** One invocation of a command: its parsed arguments and options, its server and its output. */
 final class Call {
 
-    private static final String DEFAULT_WAIT = "60s";
-
     private final Command command;
     private final Caller caller;
     private final List<String> arguments = new ArrayList<>();
@@ -158,12 +156,12 @@ final class Call {
 
     /** How long {@code --wait} waits. */
     Duration patience() {
-        return Durations.parse(value("--timeout").orElse(DEFAULT_WAIT))
+        return Durations.parse(value("--timeout").orElse(Watch.defaultLimit(command)))
                 .orElseThrow(() -> Failure.wrongCall("--timeout: " + Durations.RULE));
     }
 
     /**
-     * Asks for confirmation of an action that cannot be undone.
+     * Asks for confirmation of an action that loses data or disturbs clients.
      *
      * @param question what will be done, to what, on which server
      */

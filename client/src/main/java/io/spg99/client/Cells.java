@@ -12,6 +12,8 @@ final class Cells {
 
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
 
+    private static final int SOME = 5;
+
     private static final Set<String> GOOD = Set.of("ready", "yes");
     private static final Set<String> BAD = Set.of("error", "FAILED");
     private static final Set<String> MOVING = Set.of("creating", "booting", "stopping", "deleting");
@@ -55,6 +57,13 @@ final class Cells {
             unit++;
         }
         return String.format(Locale.ROOT, unit == 0 || number >= 100 ? "%.0f %s" : "%.1f %s", number, UNITS[unit]);
+    }
+
+    /** Returns the first few names, and the number of the others. */
+    static String some(List<String> names) {
+        return names.size() <= SOME
+                ? String.join(", ", names)
+                : "%s and %d more".formatted(String.join(", ", names.subList(0, SOME)), names.size() - SOME);
     }
 
     /** In one line, and without characters that command a terminal: much of it was written by strangers. */

@@ -20,6 +20,13 @@ final class DatabaseCommands {
         "LAST USED=last_used_at"
     };
 
+    private static final List<String> HISTORY_COLUMNS = List.of(
+            "HISTORY=history_bytes",
+            "RETENTION=" + HistoryRetention.FIELD,
+            "ARCHIVE LAG=" + ArchiveLag.FIELD,
+            "PARENT=parent",
+            "EXPIRES=expires_at");
+
     private static final List<String> STATES =
             List.of("creating", "stopped", "booting", "ready", "stopping", "error", "deleting");
 
@@ -33,7 +40,7 @@ final class DatabaseCommands {
                         .option("--state STATE", "List only databases in this state, such as stopped, ready or error.")
                         .option("--watch", WATCH)
                         .examples("", "acme --state ready"),
-                settable(waiting(Command.of(
+                settable(Watch.optional(Command.of(
                                 "db create",
                                 "TENANT/DB",
                                 "Create a database. It starts at the first connection.",
@@ -42,62 +49,66 @@ final class DatabaseCommands {
                 Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
                         .option("--watch", WATCH)
                         .examples("acme/shop", "acme/shop -o json"),
-                settable(waiting(Command.of(
+                settable(Watch.optional(Command.of(
                                 "db set",
                                 "TENANT/DB",
                                 "Change the settings of a database. Clients stay connected.",
                                 DatabaseCommands::set)))
-                        .examples("acme/shop --idle-timeout 1h", "acme/shop --autoscale on --max-profile L3"),
-                waiting(Command.of(
+                        .examples(
+                                "acme/shop --idle-timeout 1h",
+                                "acme/shop --autoscale on --max-profile L3",
+                                "acme/shop --history-retention 7d"),
+                Watch.optional(Command.of(
                                 "db start",
                                 "TENANT/DB",
                                 "Wake a database without connecting to it.",
                                 DatabaseCommands::start))
                         .examples("acme/shop --wait"),
-                waiting(Command.of(
+                Watch.optional(Command.of(
                                 "db stop",
                                 "TENANT/DB",
                                 "Stop a database. The next connection wakes it.",
                                 DatabaseCommands::stop))
                         .examples("acme/shop --wait"),
-                waiting(Command.of(
+                Watch.optional(Command.of(
                                 "db scale",
                                 "TENANT/DB PROFILE",
                                 "Change the size of a database. Clients stay connected.",
                                 DatabaseCommands::scale))
                         .examples("acme/shop L2 --wait"),
-                waiting(Command.of(
+                BranchCommands.branch(),
+                HistoryCommand.command(),
+                RestoreCommands.restore(),
+                RestoreCommands.reset(),
+                BranchCommands.rotate(),
+                Watch.optional(Command.of(
                                         "db delete",
                                         "TENANT/DB",
-                                        "Delete a database and all its data.",
+                                        "Delete a database, its data and its history. Its branches stay.",
                                         DatabaseCommands::delete)
                                 .option("--force", "Delete it even if clients are connected.")
                                 .option("-y, --yes", "Do not ask for confirmation."))
                         .examples("acme/shop", "acme/shop --force --yes"));
     }
 
-    private static Command settable(Command command) {
+    static Command settable(Command command) {
         return command.option("--size PROFILE", "The size of the database.")
                 .option("--idle-timeout TIME", "Stop the database after this long without use: 30s, 5m, 1h, never.")
                 .option("--min-profile PROFILE", "The smallest size for autoscaling (default: the size).")
                 .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
                 .option("--autoscale on|off", "Whether the size follows the load.")
-                .option("--pool-mode transaction|session", "How long a client keeps a server connection.");
-    }
-
-    private static Command waiting(Command command) {
-        return command.option("--wait", "Wait until the operation is complete; exit code 5 on timeout.")
-                .option("--timeout TIME", "The time limit of --wait (default: 60s).")
-                .option("--watch", "Like --wait, and print each change of state.");
+                .option("--pool-mode transaction|session", "How long a client keeps a server connection.")
+                .option("--history-retention TIME", "How far back it can be restored: 0, 12h, up to 35d (default: 1d).")
+                .option("--expires TIME", "When it is deleted: a time, a duration such as 2d, or never.");
     }
 
     private static void list(Call call) {
         Optional<String> state = call.value("--state");
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> output.list(databases(call, state), COLUMNS));
+            Watch.untilInterrupted(call, output -> print(call, output, databases(call, state)));
         }
         List<Json> found = databases(call, state);
-        call.output().list(found, COLUMNS);
+        print(call, call.output(), found);
         if (found.isEmpty()) {
             String advice = state.isEmpty() || STATES.contains(state.get())
                     ? "'spg99 db create TENANT/DB' creates one."
@@ -106,6 +117,18 @@ final class DatabaseCommands {
             call.caller()
                     .say("No database on %s%s. %s".formatted(call.api().server().url(), filter, advice));
         }
+    }
+
+    /** Leaves out the columns about history in which no database has a value. */
+    private static void print(Call call, Output output, List<Json> databases) {
+        if (output.isTable()) {
+            databases.forEach(database -> database.with(ArchiveLag.FIELD, ArchiveLag.of(database, call.api())));
+        }
+        Stream<String> used = HISTORY_COLUMNS.stream()
+                .filter(column -> databases.stream()
+                        .anyMatch(database -> !database.get(column.substring(column.indexOf('=') + 1))
+                                .isNull()));
+        output.list(databases, Stream.concat(Stream.of(COLUMNS), used).toArray(String[]::new));
     }
 
     static List<Json> databases(Call call, Optional<String> state) {
@@ -125,7 +148,7 @@ final class DatabaseCommands {
         return databases;
     }
 
-    private static Json settings(Call call) {
+    static Json settings(Call call) {
         Json settings = Json.object();
         for (String option : List.of("--size", "--min-profile", "--max-profile", "--pool-mode")) {
             call.value(option)
@@ -139,40 +162,60 @@ final class DatabaseCommands {
                         "idle_timeout",
                         Durations.parse(text).map(Durations::format).orElse(text)));
         call.value("--autoscale").ifPresent(value -> settings.with("autoscale", value.equals("on")));
+        call.value("--history-retention").ifPresent(text -> settings.with(HistoryRetention.FIELD, retention(text)));
+        call.value("--expires").ifPresent(text -> settings.with("expires_at", expiry(call, text)));
         return settings;
+    }
+
+    private static String retention(String text) {
+        return HistoryRetention.parse(text)
+                .orElseThrow(() ->
+                        Failure.wrongCall("--history-retention %s: must be %s".formatted(text, HistoryRetention.RULE)));
+    }
+
+    private static Json expiry(Call call, String text) {
+        if (text.strip().equalsIgnoreCase("never")) {
+            return Json.NULL;
+        }
+        // Other options read 7 as seconds. Here that would delete a database that was meant to stay for a week.
+        if (text.strip().matches("\\d{1,7}")) {
+            throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
+        }
+        return Json.of(Times.from(call.api().now()).after("--expires", text).toString());
     }
 
     private static void create(Call call) {
         DatabaseName name = call.database();
-        Json made = call.api()
-                .post(
-                        Api.path("v2", "tenants", name.tenant(), "dbs"),
-                        settings(call).with("name", name.database()));
+        Json made = call.api().post(name.listPath(), settings(call).with("name", name.database()));
         call.caller().say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
-        sayLimits(call, made);
+        sayLimits(call, call.database(), made);
         finish(call, made, database -> !database.get("state").text().equals("creating"));
     }
 
     private static void show(Call call) {
-        String path = call.database().path();
         if (call.has("--watch")) {
-            Watch.untilInterrupted(
-                    call,
-                    output ->
-                            DatabaseSummary.printWithDetails(output, call.api().get(path)));
+            Watch.untilInterrupted(call, output -> show(call, output));
         }
-        DatabaseSummary.printWithDetails(call.output(), call.api().get(path));
+        show(call, call.output());
+    }
+
+    private static void show(Call call, Output output) {
+        Json database = call.api().get(call.database().path());
+        if (output.isTable()) {
+            database.with(ArchiveLag.FIELD, ArchiveLag.of(database, call.api()));
+        }
+        DatabaseSummary.printWithDetails(output, database);
     }
 
     private static void set(Call call) {
         Json settings = settings(call);
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
-                    + " --max-profile, --autoscale, --pool-mode");
+                    + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {
-            sayLimits(call, changed);
+            sayLimits(call, call.database(), changed);
         }
         finish(
                 call,
@@ -181,15 +224,15 @@ final class DatabaseCommands {
     }
 
     /** The limits decide what a database may cost, and the user may not have named them. */
-    private static void sayLimits(Call call, Json database) {
+    static void sayLimits(Call call, DatabaseName name, Json database) {
         if (!database.get("autoscale").isTrue()) {
             return;
         }
         String min = database.get("min_profile").text();
         String max = database.get("max_profile").text();
         String range = min.equals(max)
-                ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(call.database(), min)
-                : "Autoscaling keeps %s between %s and %s.".formatted(call.database(), min, max);
+                ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(name, min)
+                : "Autoscaling keeps %s between %s and %s.".formatted(name, min, max);
         call.caller().say(range + " --min-profile and --max-profile change that.");
     }
 
@@ -211,7 +254,7 @@ final class DatabaseCommands {
         String profile = call.argument(1).toUpperCase(Locale.ROOT);
         Json accepted =
                 call.api().post(call.database().path() + "/scale", Json.object().with("profile", profile));
-        sayLimits(call, accepted);
+        sayLimits(call, call.database(), accepted);
         finish(call, accepted, database -> hasProfile(database, profile));
     }
 
@@ -224,19 +267,39 @@ final class DatabaseCommands {
     }
 
     private static void finish(Call call, Json accepted, Predicate<Json> done) {
-        DatabaseSummary.print(call.output(), Watch.wanted(call) ? Watch.database(call, accepted, done) : accepted);
+        DatabaseSummary.print(
+                call.output(), Watch.wanted(call) ? Watch.database(call, call.database(), accepted, done) : accepted);
     }
 
     private static void delete(Call call) {
         DatabaseName name = call.database();
         Json database = call.api().get(name.path());
-        call.confirm("Delete database %s on %s and all its data?"
-                .formatted(name, call.api().server().url()));
+        String staying = branchesThatStay(call, database);
+        call.confirm("Delete database %s on %s and all its data?%s"
+                .formatted(name, call.api().server().url(), staying.isEmpty() ? "" : " " + staying));
         String force = call.has("--force") ? "true" : "";
         Json deleted = call.api().call("DELETE", Api.query(name.path(), "force", force), Json.NULL);
         if (Watch.wanted(call)) {
             Watch.gone(call, database);
         }
+        if (!staying.isEmpty()) {
+            call.caller().say(staying);
+        }
         call.output().one(deleted);
+    }
+
+    /** Returns a sentence, or nothing if the database has no branches. */
+    private static String branchesThatStay(Call call, Json database) {
+        // An older server has no such filter.
+        if (!database.has("parent")) {
+            return "";
+        }
+        DatabaseName name = call.database();
+        List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
+                .filter(branch -> branch.get("parent_id").equals(database.get("id")))
+                .filter(branch -> !branch.get("state").text().equals("deleting"))
+                .map(branch -> branch.get("name").text())
+                .toList();
+        return branches.isEmpty() ? "" : "Its branches stay, with their data: %s.".formatted(Cells.some(branches));
     }
 }

@@ -16,6 +16,11 @@ record DatabaseName(String tenant, String database) {
         return Api.path("v2", "tenants", tenant, "dbs", database);
     }
 
+    /** Returns the path of all databases of its tenant. */
+    String listPath() {
+        return Api.path("v2", "tenants", tenant, "dbs");
+    }
+
     @Override
     public String toString() {
         return tenant + "/" + database;

@@ -9,7 +9,11 @@ final class DatabaseSummary {
             "tenant",
             "name",
             "state",
+            "restoring",
             "last_error",
+            "parent",
+            "branched_at",
+            "expires_at",
             "size",
             "current_profile",
             "target_profile",
@@ -22,6 +26,9 @@ final class DatabaseSummary {
             "pool_mode",
             "active_connections",
             "storage_bytes",
+            "history_bytes",
+            HistoryRetention.FIELD,
+            ArchiveLag.FIELD,
             "last_used_at");
 
     private DatabaseSummary() {}
@@ -48,7 +55,7 @@ final class DatabaseSummary {
         output.one(details);
     }
 
-    private static Json summary(Json database) {
+    static Json summary(Json database) {
         Json summary = Json.object();
         for (String field : FIELDS) {
             Json value = database.get(field);
@@ -66,6 +73,7 @@ final class DatabaseSummary {
             case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
+            case "restoring" -> database.get(field).isTrue();
             default -> true;
         };
     }

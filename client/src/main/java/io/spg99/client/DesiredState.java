@@ -28,8 +28,8 @@ import org.yaml.snakeyaml.nodes.Tag;
 record DesiredState(List<Tenant> tenants) {
 
     /** The names are the same in the file and in the API. */
-    static final List<String> SETTINGS =
-            List.of("size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode");
+    static final List<String> SETTINGS = List.of(
+            "size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode", HistoryRetention.FIELD);
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
 
@@ -239,6 +239,11 @@ record DesiredState(List<Tenant> tenants) {
                         "never, a duration like 30s, 5m or 1h30m, or a number of seconds, from 1 second to 365 days",
                         text);
                 yield Json.of(duration.map(Durations::format).orElse(word));
+            }
+            case HistoryRetention.FIELD -> {
+                Optional<String> retention = HistoryRetention.parse(word);
+                require(retention.isPresent(), line, field, HistoryRetention.RULE, text);
+                yield Json.of(retention.orElseThrow());
             }
             default -> {
                 String profile = text.toUpperCase(Locale.ROOT);

@@ -25,16 +25,11 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
     /** @throws Failure if there is no such database */
     static Dsn of(Call call) {
         DatabaseName name = call.database();
-        call.api().get(name.path());
-        String template = call.api()
-                .get(Api.path("v2", "tenants", name.tenant(), "credentials"))
-                .get("dsn_template")
-                .text();
-        String uri = template.replace("{database}", name.database());
+        String uri = uri(call.api(), name);
         URI parts = URI.create(uri);
         String[] login = String.valueOf(parts.getUserInfo()).split(":", 2);
         if (parts.getHost() == null || login.length != 2) {
-            throw Failure.failed("the server gave no usable dsn_template for " + name);
+            throw Failure.failed("the server gave no usable connection string for " + name);
         }
         return new Dsn(
                 uri,
@@ -44,6 +39,17 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 login[1],
                 name.database(),
                 call.api().server().ca());
+    }
+
+    /** A branch has a password of its own. The tenant's would also open its parent, so it is never handed out. */
+    private static String uri(Api api, DatabaseName name) {
+        if (!api.get(name.path()).get("parent").isNull()) {
+            return api.get(name.path() + "/credentials").get("dsn").text();
+        }
+        return api.get(Api.path("v2", "tenants", name.tenant(), "credentials"))
+                .get("dsn_template")
+                .text()
+                .replace("{database}", name.database());
     }
 
     private static void print(Call call) {

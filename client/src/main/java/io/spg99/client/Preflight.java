@@ -29,10 +29,25 @@ final class Preflight {
                             .formatted(key.get("tenant").text()))
                     .about(change.title());
         }
-        if (!key.get("permissions").items().contains(Json.of(change.kind().permission))) {
-            throw api.forbidden("this API key lacks a permission: use one with " + change.kind().permission)
+        require(api, key, change, change.kind().permission);
+        if (deletesHistory(api, change)) {
+            require(api, key, change, Kind.DELETE_DATABASE.permission);
+        }
+    }
+
+    private static void require(Api api, Json key, Change change, String permission) {
+        if (!key.get("permissions").items().contains(Json.of(permission))) {
+            throw api.forbidden("this API key lacks a permission: use one with " + permission)
                     .about(change.title());
         }
+    }
+
+    private static boolean deletesHistory(Api api, Change change) {
+        return change.kind() == Kind.CHANGE_DATABASE
+                && change.body().has(HistoryRetention.FIELD)
+                && HistoryRetention.isShortened(
+                        api.get(change.path()).get(HistoryRetention.FIELD).text(),
+                        change.body().get(HistoryRetention.FIELD).text());
     }
 
     private static void checkPlan(Api api, List<Change> changes) {

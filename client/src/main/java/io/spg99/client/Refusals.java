@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 final class Refusals {
 
-    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(\\w+)\"|\"(to)\"");
+    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(?:from\\.)?(\\w+)\"|\"(to)\"");
     private static final Pattern SETTING =
             Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode|size(?= too))\\b");
     private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");

@@ -91,7 +91,9 @@ final class SettingsChange {
                 return;
             }
             String difference = "%s %s -> %s".formatted(field, before, value);
-            if (sent.containsKey(field)) {
+            if (field.equals(HistoryRetention.FIELD) && HistoryRetention.isShortened(before, value)) {
+                named.add(difference + " (deletes older history)");
+            } else if (sent.containsKey(field)) {
                 named.add(difference);
             } else if (autoscale) {
                 implied.add(difference);

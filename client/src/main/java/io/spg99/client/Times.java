@@ -4,9 +4,11 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -14,26 +16,41 @@ import java.util.regex.Pattern;
 
 /**
  * Reads points in time as people type them. The year comes first, because 01/02/2026 has two meanings. A date means the
- * start of that day. A time without an offset is in UTC, as are all times that the commands print.
+ * start of that day, and a time of day means today. A time without a zone is in UTC, as are all times that the commands
+ * print.
  */
 final class Times {
 
-    private static final String RULE = "must be a date like 2026-11-22, a time like '2026-11-22 09:00' (UTC)";
+    static final String RULE = "must be a date like 2026-11-22, a time like '2026-11-22 09:00' (UTC)";
 
-    private static final Pattern FORM = Pattern.compile("(\\d{4})[-/](\\d{1,2})(?:[-/](\\d{1,2})"
-            + "(?:[T ](\\d{1,2})(:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?)"
-            + "(?: ?(?:Z|UTC|GMT|([-+]\\d\\d(?::?\\d\\d){0,2})))?)?)?");
+    private static final Pattern MONTH = Pattern.compile("\\d{4}[-/]\\d{1,2}");
+
+    private static final Pattern FORM = Pattern.compile(
+            "(?:(?<year>\\d{4})[-/](?<month>\\d{1,2})[-/](?<day>\\d{1,2})|(?<word>TODAY|YESTERDAY|TOMORROW))?"
+                    + "(?:(?:^|T|,? (?:AT )?)(?<hour>\\d{1,2})(?<rest>:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?)"
+                    + "(?: ?(?<half>AM|PM)\\b)?(?: ?(?<zone>[-+A-Z][-+:/\\w]*))?)?");
 
     /** A date without hyphens, which would otherwise be read as a number of seconds. */
     private static final Pattern COMPACT = Pattern.compile("^(20\\d\\d)(\\d\\d)(\\d\\d)$");
 
-    private Times() {}
+    private final Instant now;
+    private final ZoneId local;
+
+    /** @param local the zone that the word {@code local} stands for */
+    Times(Instant now, ZoneId local) {
+        this.now = now;
+        this.local = local;
+    }
+
+    /** Counts from {@code now}, in this machine's zone. */
+    static Times from(Instant now) {
+        return new Times(now, ZoneId.systemDefault());
+    }
 
     /** Returns, as the API takes it, a point in time or so long before now. */
     static String past(String option, String text) {
-        Instant now = Instant.now();
-        return point(text, now)
-                .or(() -> span(text.strip().replaceFirst("(?i)^-| ago$", "")).map(now::minus))
+        return from(Instant.now())
+                .before(option, text)
                 .orElseThrow(() ->
                         Failure.wrongCall("%s %s: %s, or how long ago: 10m, 2h, 7d".formatted(option, text, RULE)))
                 .toString();
@@ -41,48 +58,119 @@ final class Times {
 
     /** Returns, as the API takes it, a point in time or so long after now. */
     static String future(String option, String text) {
-        Instant now = Instant.now();
-        return point(text, now)
-                .or(() ->
-                        span(text.strip().replaceFirst("(?i)^(?:\\+|in )", "")).map(now::plus))
-                .orElseThrow(
-                        () -> Failure.wrongCall("%s %s: %s, or a duration: 30m, 12h, 7d".formatted(option, text, RULE)))
-                .toString();
+        return from(Instant.now()).after(option, text).toString();
     }
 
-    private static Optional<Duration> span(String text) {
-        return COMPACT.matcher(text).matches() ? Optional.empty() : Durations.parse(text);
+    /**
+     * Reads a point in time or so long before now; empty if the text is neither.
+     *
+     * @throws Failure if its zone is unknown, or has that time twice or not at all
+     */
+    Optional<Instant> before(String option, String text) {
+        return point(option, text).or(() -> span(text, "^-| AGO$").map(now::minus));
     }
 
-    private static Optional<Instant> point(String text, Instant now) {
-        Instant today = now.truncatedTo(ChronoUnit.DAYS);
-        String word = text.strip().toUpperCase(Locale.ROOT);
-        return switch (word) {
-            case "NOW" -> Optional.of(now);
-            case "TODAY" -> Optional.of(today);
-            case "YESTERDAY" -> Optional.of(today.minus(1, ChronoUnit.DAYS));
-            case "TOMORROW" -> Optional.of(today.plus(1, ChronoUnit.DAYS));
-            default -> written(COMPACT.matcher(word).replaceFirst("$1-$2-$3"));
-        };
+    /** @throws Failure if the text is neither a point in time nor a duration */
+    Instant after(String option, String text) {
+        return point(option, text)
+                .or(() -> span(text, "^(?:\\+|IN )").map(now::plus))
+                .orElseThrow(() ->
+                        Failure.wrongCall("%s %s: %s, or a duration: 30m, 12h, 7d".formatted(option, text, RULE)));
     }
 
-    private static Optional<Instant> written(String text) {
-        Matcher parts = FORM.matcher(text);
-        if (!parts.matches()) {
+    /** Whether the text is a time of day without a zone, and the local clock shows another time than UTC. */
+    boolean mayBeMeantAsLocal(String text) {
+        Matcher parts = FORM.matcher(normalized(text));
+        return parts.matches()
+                && parts.group("hour") != null
+                && parts.group("zone") == null
+                && !local.getRules().getOffset(now).equals(ZoneOffset.UTC);
+    }
+
+    private static String normalized(String text) {
+        return text.strip().replaceAll("\\s+", " ").toUpperCase(Locale.ROOT);
+    }
+
+    private static Optional<Duration> span(String text, String direction) {
+        String span = normalized(text).replaceFirst(direction, "").replaceFirst("^AN? ", "1 ");
+        return COMPACT.matcher(span).matches() ? Optional.empty() : Durations.parse(span);
+    }
+
+    private Optional<Instant> point(String option, String text) {
+        String form = COMPACT.matcher(normalized(text)).replaceFirst("$1-$2-$3");
+        if (form.equals("NOW")) {
+            return Optional.of(now);
+        }
+        Matcher parts = FORM.matcher(MONTH.matcher(form).matches() ? form + "-1" : form);
+        if (form.isEmpty() || !parts.matches()) {
             return Optional.empty();
         }
         try {
-            LocalDate date = LocalDate.of(
-                    Integer.parseInt(parts.group(1)),
-                    Integer.parseInt(parts.group(2)),
-                    parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3)));
-            LocalTime time = parts.group(4) == null
-                    ? LocalTime.MIDNIGHT
-                    : LocalTime.parse("00" + parts.group(5)).withHour(Integer.parseInt(parts.group(4)));
-            ZoneOffset offset = parts.group(6) == null ? ZoneOffset.UTC : ZoneOffset.of(parts.group(6));
-            return Optional.of(date.atTime(time).toInstant(offset));
+            ZoneId zone = parts.group("zone") == null ? ZoneOffset.UTC : zone(parts.group("zone"));
+            return Optional.of(instant(date(parts, zone).atTime(time(parts)), zone));
         } catch (DateTimeException e) {
             return Optional.empty();
+        } catch (Failure e) {
+            throw e.about(option + " " + text);
         }
+    }
+
+    private LocalDate date(Matcher parts, ZoneId zone) {
+        if (parts.group("year") != null) {
+            return LocalDate.of(
+                    Integer.parseInt(parts.group("year")),
+                    Integer.parseInt(parts.group("month")),
+                    Integer.parseInt(parts.group("day")));
+        }
+        LocalDate today = LocalDate.ofInstant(now, zone);
+        return switch (String.valueOf(parts.group("word"))) {
+            case "YESTERDAY" -> today.minusDays(1);
+            case "TOMORROW" -> today.plusDays(1);
+            default -> today;
+        };
+    }
+
+    private static LocalTime time(Matcher parts) {
+        if (parts.group("hour") == null) {
+            return LocalTime.MIDNIGHT;
+        }
+        int hour = Integer.parseInt(parts.group("hour"));
+        if (parts.group("half") != null) {
+            if (hour < 1 || hour > 12) {
+                throw new DateTimeException("a 12-hour clock has no hour " + hour);
+            }
+            hour = hour % 12 + (parts.group("half").equals("PM") ? 12 : 0);
+        }
+        return LocalTime.parse("00" + parts.group("rest")).withHour(hour);
+    }
+
+    /** Abbreviations are refused: CST and IST have several meanings, and people write CET in the summer too. */
+    private ZoneId zone(String name) {
+        if (name.equals("LOCAL")) {
+            return local;
+        }
+        if (name.matches("Z|UTC|GMT|(?:UTC|GMT)?[-+][\\d:]+")) {
+            return ZoneId.of(name);
+        }
+        return ZoneId.getAvailableZoneIds().stream()
+                .filter(id -> id.contains("/") && id.equalsIgnoreCase(name))
+                .findFirst()
+                .map(ZoneId::of)
+                .orElseThrow(() -> Failure.wrongCall(
+                        "write the zone as an offset such as +01:00, a name such as Europe/Berlin, UTC or local"));
+    }
+
+    private static Instant instant(LocalDateTime time, ZoneId zone) {
+        List<ZoneOffset> offsets = zone.getRules().getValidOffsets(time);
+        if (offsets.isEmpty()) {
+            throw Failure.wrongCall(
+                    "%s skips this time, because its clocks go forward; choose another time".formatted(zone));
+        }
+        if (offsets.size() > 1) {
+            throw Failure.wrongCall(
+                    "%s has this time twice, because its clocks go back; write %s for the first or %s for the second"
+                            .formatted(zone, time.atOffset(offsets.getFirst()), time.atOffset(offsets.getLast())));
+        }
+        return time.toInstant(offsets.getFirst());
     }
 }

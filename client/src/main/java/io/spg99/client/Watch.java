@@ -18,15 +18,40 @@ final class Watch {
 
     private static final String CLEAR_SCREEN = "\033[H\033[2J";
 
+    private static final String SHORT_LIMIT = "60s";
+
+    /** A branch or a restore replays WAL, which takes long if the snapshots are far behind. */
+    private static final String LONG_LIMIT = "30m";
+
+    private static final Command.Option LONG_TIMEOUT = Command.Option.of(
+            "--timeout TIME", "Stop waiting after this long, with exit code 5 (default: " + LONG_LIMIT + ").");
+
     private Watch() {}
+
+    /** Adds the options of a command that waits only if it is asked to. */
+    static Command optional(Command command) {
+        return command.option("--wait", "Wait until the operation is complete; exit code 5 on timeout.")
+                .option("--timeout TIME", "The time limit of --wait (default: " + SHORT_LIMIT + ").")
+                .option("--watch", "Like --wait, and print each change of state.");
+    }
+
+    /** Adds the options of a command that waits in any case. Scripts pass {@code --wait} to it out of habit. */
+    static Command always(Command command) {
+        return command.option("--wait", "Has no effect: this command always waits until it is complete.")
+                .option(LONG_TIMEOUT.form(), LONG_TIMEOUT.description());
+    }
+
+    /** Returns how long a command waits without {@code --timeout}. */
+    static String defaultLimit(Command command) {
+        return command.options().contains(LONG_TIMEOUT) ? LONG_LIMIT : SHORT_LIMIT;
+    }
 
     static boolean wanted(Call call) {
         return call.has("--wait") || call.has("--watch");
     }
 
     /** @return the database as it is then */
-    static Json database(Call call, Json accepted, Predicate<Json> done) {
-        DatabaseName name = call.database();
+    static Json database(Call call, DatabaseName name, Json accepted, Predicate<Json> done) {
         return until(
                         call,
                         name.toString(),
@@ -94,7 +119,9 @@ final class Watch {
 
     private static String state(Json object) {
         String scale = object.get("scale_state").text();
-        String state = object.get("state").text();
+        String state = object.get("restoring").isTrue()
+                ? "restoring"
+                : object.get("state").text();
         return scale.isEmpty() || scale.equals("STEADY") ? state : state + ", " + scale;
     }
 

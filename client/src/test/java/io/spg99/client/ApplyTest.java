@@ -56,6 +56,30 @@ class ApplyTest {
     }
 
     @Test
+    void aShorterHistoryIsAnnouncedAndNeedsThePermissionToDelete() {
+        platform.find("acme", "shop").orElseThrow().with("history_retention", "7d");
+        String file = "tenants: {acme: {databases: {shop: {history_retention: %s}}}}";
+        assertEquals("", apply(file.formatted("168h")).out());
+        assertTrue(apply(file.formatted("7")).err().contains("must be 0, or a duration with a unit"));
+
+        platform.key("global", "can_scale");
+        assertEquals(
+                Failure.NOT_ALLOWED, apply(file.formatted("0"), "--dry-run").exitCode());
+        assertTrue(apply(file.formatted("2w")).out().endsWith("history_retention 7d -> 14d\n"));
+
+        platform.key("global", "can_scale", "can_delete");
+        assertTrue(apply(file.formatted("0")).out().contains("history_retention 14d -> 0 (deletes older history)"));
+    }
+
+    @Test
+    void pruningLeavesBranches() {
+        platform.add("acme", "preview");
+        platform.find("acme", "preview").orElseThrow().with("parent", "shop");
+        apply("tenants: {acme: {databases: [shop]}, demo: {databases: [app]}}", "--prune", "--yes");
+        assertEquals(List.of("DELETE /v2/tenants/acme/dbs/old"), platform.changes);
+    }
+
+    @Test
     void theSecondTimeNothingIsChanged() {
         Outcome dry = apply(FILE, "--dry-run");
         assertEquals(0, dry.exitCode(), dry.toString());

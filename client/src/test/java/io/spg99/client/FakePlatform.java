@@ -39,6 +39,12 @@ final class FakePlatform implements AutoCloseable {
     /** Method and path of what was asked, but for reads. */
     final List<String> changes = new ArrayList<>();
 
+    /** The body of each of {@link #changes}. */
+    final List<Json> bodies = new ArrayList<>();
+
+    /** Runs when the answer to a change has been chosen. */
+    Runnable afterChange = () -> {};
+
     /** Path and query of each read. */
     final List<String> reads = new ArrayList<>();
 
@@ -116,6 +122,8 @@ final class FakePlatform implements AutoCloseable {
         }
         if (!method.equals("GET")) {
             changes.add(method + " " + exchange.getRequestURI());
+            bodies.add(Json.parse(body));
+            afterChange.run();
         } else {
             reads.add(path + "?" + exchange.getRequestURI().getQuery());
         }

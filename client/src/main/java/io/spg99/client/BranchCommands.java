@@ -1,0 +1,102 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** {@code spg99 db branch} and {@code db rotate}. */
+final class BranchCommands {
+
+    static final String MOMENT = "a time (UTC unless it has a zone), '2h ago', or an LSN";
+
+    static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
+
+    /** What the answer to a creation has beyond the fields of a database. */
+    private static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "connect");
+
+    private BranchCommands() {}
+
+    static Command branch() {
+        Command command = Command.of(
+                        "db branch",
+                        "TENANT/DB NAME",
+                        "Create a writable copy of a database, as it is now or was earlier.",
+                        BranchCommands::branch)
+                .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
+                .option("--keep-passwords", KEEP_PASSWORDS);
+        return Watch.always(DatabaseCommands.settable(command))
+                .examples(
+                        "acme/shop preview",
+                        "acme/shop preview --at '10 minutes ago' --expires 2d",
+                        "acme/shop before --at '2026-12-26 14:05 Europe/Berlin'");
+    }
+
+    static Command rotate() {
+        return Command.of("db rotate", "TENANT/DB", "Give a branch a new password.", BranchCommands::rotate)
+                .option("-y, --yes", "Do not ask for confirmation.")
+                .examples("acme/preview");
+    }
+
+    private static void branch(Call call) {
+        DatabaseName parent = call.database();
+        DatabaseName name = branchName(parent, call.argument(1));
+        HistoryRetention.requireKnown(call, call.api().get(parent.path()));
+        Moment moment = Moment.of(call);
+        Json body =
+                DatabaseCommands.settings(call).with("name", name.database()).with("from", from(call, parent, moment));
+        Json made = call.api().post(name.listPath(), body);
+        Json dsn = made.get("dsn");
+        made.fields().keySet().removeAll(LOGIN_FIELDS);
+        Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
+        Moment found = moment.equals(Moment.NOW) && !branch.get("branched_at").isNull()
+                ? new Moment(branch.get("branched_at").text())
+                : moment;
+        call.caller()
+                .say("Created %s from %s as of %s. 'spg99 dsn %s' prints its connection string."
+                        .formatted(name, parent, found, name));
+        DatabaseCommands.sayLimits(call, name, branch);
+        Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;
+        // A table that does not go to a terminal usually goes to a job's log, where no password belongs.
+        if (!call.output().isTable() || call.caller().terminal().isPresent()) {
+            shown.with("dsn", dsn);
+        }
+        call.output().one(shown);
+    }
+
+    private static boolean isCreated(Json database) {
+        return !List.of("creating", "error").contains(database.get("state").text());
+    }
+
+    private static DatabaseName branchName(DatabaseName parent, String text) {
+        DatabaseName name = text.contains("/") ? DatabaseName.parse(text) : new DatabaseName(parent.tenant(), text);
+        if (!name.tenant().equals(parent.tenant())) {
+            throw Failure.wrongCall("a branch belongs to the tenant of its parent: name it %s/%s"
+                    .formatted(parent.tenant(), name.database()));
+        }
+        return name;
+    }
+
+    /** Returns the field {@code from} of a request for a branch or a reset. */
+    static Json from(Call call, DatabaseName parent, Moment moment) {
+        return Json.object()
+                .with("database", parent.database())
+                .with("at", moment.value())
+                .with("keep_passwords", call.has("--keep-passwords"));
+    }
+
+    private static void rotate(Call call) {
+        DatabaseName name = call.database();
+        if (call.api().get(name.path()).get("parent").isNull()) {
+            throw Failure.failed(
+                    "%s is not a branch, so it has the tenant's password: 'spg99 tenant rotate %s' changes that"
+                            .formatted(name, name.tenant()));
+        }
+        call.confirm("Give branch %s on %s a new password? New connections with the old one are refused."
+                .formatted(name, call.api().server().url()));
+        Json login = call.api().post(name.path() + "/credentials/rotate", Json.NULL);
+        call.output()
+                .one(Json.object()
+                        .with("tenant", name.tenant())
+                        .with("name", name.database())
+                        .with("pg_user", login.get("pg_user")));
+        call.caller().say("'spg99 dsn %s' shows the new password.".formatted(name));
+    }
+}

@@ -1,0 +1,140 @@
+package io.spg99.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** {@code spg99 db history}: the moments to which a database can go back, and its branches. */
+final class HistoryCommand {
+
+    private static final String DEFAULT_LIMIT = "20";
+
+    private HistoryCommand() {}
+
+    static Command command() {
+        return Command.of(
+                        "db history",
+                        "TENANT/DB",
+                        "Show how far back a database can go, its notable commits and its branches.",
+                        HistoryCommand::run)
+                .option("--limit N", "List this many notable commits (default: " + DEFAULT_LIMIT + ").")
+                .option("--before LSN", "List the notable commits that are older than the one with this LSN.")
+                .examples("acme/shop", "acme/shop --limit 100 -o json");
+    }
+
+    private static void run(Call call) {
+        DatabaseName name = call.database();
+        Json history = call.api()
+                .get(Api.query(
+                        name.path() + "/history",
+                        "limit",
+                        call.value("--limit").orElse(DEFAULT_LIMIT),
+                        "before",
+                        call.value("--before").orElse("")));
+        Json database = call.api().get(name.path());
+        BranchTree tree = new BranchTree(database, call.api().all(name.listPath()));
+        Output output = call.output();
+        if (output.isTable()) {
+            output.one(overview(history, database, call.api()));
+            printRestores(output, history.get("restores").items());
+            printCommits(output, history.get("notable_commits").items());
+            printTree(output, tree);
+        } else {
+            List.of("parent", "archived_at", "storage_bytes", "history_bytes")
+                    .forEach(field -> history.with(field, database.get(field)));
+            output.one(history.with("branches", Json.list(tree.branches())));
+        }
+        call.caller().out().flush();
+        advise(call, history);
+    }
+
+    /** The window's ends keep their fractions of a second, so that both are inside it when they are pasted. */
+    private static Json overview(Json history, Json database, Api api) {
+        Json stored = database.get("storage_bytes");
+        Json past = database.get("history_bytes");
+        return Json.object()
+                .with("earliest", end(history, "earliest"))
+                .with("latest", end(history, "latest"))
+                .with("last_commit_at", history.get("last_commit_at"))
+                .with(HistoryRetention.FIELD, history.get(HistoryRetention.FIELD))
+                .with(ArchiveLag.FIELD, ArchiveLag.of(database, api))
+                .with("live_bytes", stored.isNull() ? stored : Json.of(Math.max(0, stored.number() - past.number())))
+                .with("history_bytes", past)
+                .with("parent", database.get("parent"))
+                .with("branched_at", database.get("branched_at"));
+    }
+
+    private static String end(Json history, String field) {
+        return "%s (LSN %s)"
+                .formatted(
+                        history.get(field).text(), history.get(field + "_lsn").text());
+    }
+
+    private static void printRestores(Output output, List<Json> restores) {
+        if (restores.isEmpty()) {
+            return;
+        }
+        List<String> columns = new ArrayList<>(List.of(
+                "AT=at", "KIND=kind", "FROM=database", "TO TIME=to_time", "TO LSN=to_lsn", "UNDO LSN=undo_lsn"));
+        if (restores.stream()
+                .anyMatch(
+                        restore -> !restore.get("prepared_transactions").items().isEmpty())) {
+            columns.add("STILL PREPARED=prepared_transactions");
+        }
+        output.raw("\nRestores:\n");
+        output.list(restores, columns.toArray(String[]::new));
+    }
+
+    private static void printCommits(Output output, List<Json> commits) {
+        output.raw(commits.isEmpty() ? "\nNo notable commits.\n" : "\nNotable commits:\n");
+        commits.forEach(commit -> commit.with("summary", changes(commit)));
+        output.list(commits, "AT=at", "LSN BEFORE=before_lsn", "ROLE=role", "CHANGES=summary");
+    }
+
+    private static String changes(Json commit) {
+        List<String> changes = new ArrayList<>();
+        for (Json change : commit.get("changes").items()) {
+            String kind = change.get("kind").text().toUpperCase(Locale.ROOT);
+            String name = change.get("name").text();
+            Json rows = change.get("rows");
+            changes.add(
+                    rows.isNull()
+                            ? "%s %s %s"
+                                    .formatted(kind, change.get("object_type").text(), name)
+                            : "%s %s %s of %s".formatted(kind, rows.text(), rows.number() == 1 ? "row" : "rows", name));
+        }
+        if (commit.get("omitted_changes").number() > 0) {
+            changes.add("and %s more".formatted(commit.get("omitted_changes").text()));
+        }
+        return String.join(", ", changes);
+    }
+
+    private static void printTree(Output output, BranchTree tree) {
+        if (!tree.branches().isEmpty()) {
+            output.raw("\nBranches:\n");
+            output.list(tree.rows(), "DATABASE=label", "STATE=state", "AS OF=branched_at", "EXPIRES=expires_at");
+        }
+    }
+
+    private static void advise(Call call, Json history) {
+        List<Json> commits = history.get("notable_commits").items();
+        if (commits.isEmpty()) {
+            return;
+        }
+        if (call.output().isTable()) {
+            call.caller()
+                    .say(
+                            "'spg99 db branch %s before --at %s' copies the state just before the first commit in the list."
+                                    .formatted(
+                                            call.database(),
+                                            commits.getFirst().get("before_lsn").text()));
+        }
+        if (history.get("more_commits").isTrue()) {
+            call.caller()
+                    .say("'spg99 db history %s --before %s' lists older commits."
+                            .formatted(
+                                    call.database(),
+                                    commits.getLast().get("before_lsn").text()));
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.spg99.client;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * A point in a database's history: a time, an LSN or now.
+ *
+ * @param value as the API takes it; a time is absolute and in UTC
+ */
+record Moment(String value) {
+
+    static final Moment NOW = new Moment("now");
+
+    private static final Pattern LSN = Pattern.compile("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}");
+
+    /** Reads {@code --at}. A relative time counts from the server's clock, and is fixed by this call. */
+    static Moment of(Call call) {
+        return call.value("--at")
+                .map(text -> {
+                    Times times = Times.from(call.api().now().truncatedTo(ChronoUnit.MILLIS));
+                    if (times.mayBeMeantAsLocal(text)) {
+                        call.caller()
+                                .say("A time without a zone is in UTC. --at '%s local' means this machine's zone."
+                                        .formatted(text));
+                    }
+                    return parse(text, times);
+                })
+                .orElse(NOW);
+    }
+
+    static Moment parse(String text, Times times) {
+        String word = text.strip();
+        if (word.equalsIgnoreCase(NOW.value)) {
+            return NOW;
+        }
+        if (LSN.matcher(word).matches()) {
+            return new Moment(word.toUpperCase(Locale.ROOT));
+        }
+        return times.before("--at", text)
+                // Other options read 1405 as seconds. Here it is more likely a mistyped 14:05.
+                .filter(time -> !word.matches("\\d{1,7}"))
+                .map(Instant::toString)
+                .map(Moment::new)
+                .orElseThrow(() -> Failure.wrongCall(
+                        "--at %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, or now"
+                                .formatted(text, Times.RULE)));
+    }
+
+    /** Returns the words for it in a message. */
+    @Override
+    public String toString() {
+        return LSN.matcher(value).matches() ? "LSN " + value : value.replaceFirst("T(.*)Z", " $1 UTC");
+    }
+}

@@ -1,0 +1,154 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** {@code spg99 db restore} and {@code db reset}. Both replace the contents of a database, and keep its DSN. */
+final class RestoreCommands {
+
+    private static final String YES = "Do not ask for confirmation.";
+
+    private RestoreCommands() {}
+
+    static Command restore() {
+        return Watch.always(Command.of(
+                                "db restore",
+                                "TENANT/DB",
+                                "Return a database to an earlier moment. Its DSN stays.",
+                                RestoreCommands::restore)
+                        .option("--at MOMENT", "The moment to return to: " + BranchCommands.MOMENT + ".")
+                        .option("--undo", "Return to the state just before the last restore or reset.")
+                        .option("-y, --yes", YES))
+                .examples("acme/shop --at '10 minutes ago'", "acme/shop --at 0/1A2B3C8 --yes", "acme/shop --undo");
+    }
+
+    static Command reset() {
+        return Watch.always(Command.of(
+                                "db reset",
+                                "TENANT/DB",
+                                "Replace the contents of a branch with its parent's. Its DSN stays.",
+                                RestoreCommands::reset)
+                        .option("--at MOMENT", "The parent's moment: " + BranchCommands.MOMENT + " (default: now).")
+                        .option("--keep-passwords", BranchCommands.KEEP_PASSWORDS)
+                        .option("-y, --yes", YES))
+                .examples("acme/preview", "acme/preview --at 'yesterday 14:05' --yes");
+    }
+
+    private static void restore(Call call) {
+        if (call.has("--at") == call.has("--undo")) {
+            throw Failure.wrongCall(
+                    "give either --at MOMENT or --undo; 'spg99 db history %s' shows the possible moments"
+                            .formatted(call.database()));
+        }
+        Json database = read(call);
+        if (call.has("--undo")) {
+            Json last = lastRestore(call);
+            String target = "to its state before the %s of %s"
+                    .formatted(last.get("kind").text(), new Moment(Cells.text("at", last.get("at"))));
+            replace(call, database, Kind.RESTORE, target, Json.object().with("at", last.get("undo_lsn")));
+        } else {
+            Moment moment = Moment.of(call);
+            replace(call, database, Kind.RESTORE, "to " + moment, Json.object().with("at", moment.value()));
+        }
+    }
+
+    private static Json lastRestore(Call call) {
+        DatabaseName name = call.database();
+        List<Json> restores = call.api()
+                .get(Api.query(name.path() + "/history", "limit", "1"))
+                .get("restores")
+                .items();
+        if (restores.isEmpty()) {
+            throw Failure.failed("the history of %s has no restore or reset to undo".formatted(name));
+        }
+        Json last = restores.getFirst();
+        if (last.get("undo_lsn").isNull()) {
+            throw Failure.failed(
+                    "the state before the last %s is not in the history: 'spg99 db history %s' shows what is"
+                            .formatted(last.get("kind").text(), name));
+        }
+        return last;
+    }
+
+    private static void reset(Call call) {
+        DatabaseName name = call.database();
+        Json database = read(call);
+        if (database.get("parent").isNull()) {
+            throw Failure.failed("%s is not a branch: 'spg99 db restore %s --at MOMENT' returns it to its own past"
+                    .formatted(name, name));
+        }
+        DatabaseName parent =
+                new DatabaseName(name.tenant(), database.get("parent").text());
+        // Another database may have taken the name of a deleted parent.
+        if (!call.api().find(parent.path()).orElse(Json.NULL).get("id").equals(database.get("parent_id"))) {
+            throw Failure.failed("%s cannot be reset, because its parent %s was deleted".formatted(name, parent));
+        }
+        Moment moment = Moment.of(call);
+        Json body = Json.object().with("from", BranchCommands.from(call, parent, moment));
+        replace(call, database, Kind.RESET, "to %s as of %s".formatted(parent, moment), body);
+    }
+
+    private static Json read(Call call) {
+        Json database = call.api().get(call.database().path());
+        HistoryRetention.requireKnown(call, database);
+        return database;
+    }
+
+    private enum Kind {
+        RESTORE("Restore", "Restored"),
+        RESET("Reset", "Reset");
+
+        final String verb;
+        final String done;
+
+        Kind(String verb, String done) {
+            this.verb = verb;
+            this.done = done;
+        }
+    }
+
+    private static void replace(Call call, Json before, Kind kind, String target, Json body) {
+        DatabaseName name = call.database();
+        String undo = howToUndo(name, before);
+        call.confirm("%s %s on %s %s? Its open transactions fail. %s"
+                .formatted(kind.verb, name, call.api().server().url(), target, undo));
+        Json accepted = call.api().post(name.path() + "/restore", body);
+        Json after = isOver(name, before, accepted) ? accepted : await(call, before, accepted);
+        call.caller().say("%s %s %s. %s".formatted(kind.done, name, target, undo));
+        DatabaseSummary.print(
+                call.output(), after.with("at", accepted.get("at")).with("at_lsn", accepted.get("at_lsn")));
+    }
+
+    private static String howToUndo(DatabaseName name, Json database) {
+        String retention = database.get(HistoryRetention.FIELD).text();
+        return retention.equals("0")
+                ? "This cannot be undone, because its history retention is 0."
+                : "'spg99 db restore %s --undo' undoes this within %s.".formatted(name, retention);
+    }
+
+    private static Json await(Call call, Json before, Json accepted) {
+        DatabaseName name = call.database();
+        return Watch.until(
+                        call,
+                        name.toString(),
+                        accepted,
+                        () -> call.api().find(name.path()),
+                        now -> isOver(name, before, now.orElse(Json.NULL)))
+                .orElseThrow();
+    }
+
+    /** @throws Failure if the restore has failed, which leaves the database on its timeline */
+    private static boolean isOver(DatabaseName name, Json before, Json now) {
+        if (!now.get("id").equals(before.get("id"))) {
+            throw Failure.failed(name + " was deleted during the wait");
+        }
+        if (now.get("restoring").isTrue()) {
+            return false;
+        }
+        if (now.get("timeline_id").equals(before.get("timeline_id"))) {
+            Json error = now.get("last_error");
+            throw Failure.failed("%s is unchanged: %s"
+                    .formatted(name, error.isNull() ? "the restore has failed; try again" : error.text()));
+        }
+        return true;
+    }
+}

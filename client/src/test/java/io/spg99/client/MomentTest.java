@@ -1,0 +1,114 @@
+package io.spg99.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.testing.rules.Seed;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MomentTest {
+
+    /** In Berlin it is already the next day. */
+    private static final Instant NOW = Instant.parse("2026-12-26T23:30:00Z");
+
+    private static final Times TIMES = new Times(NOW, ZoneId.of("Europe/Berlin"));
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            2026-12-26 14:05                  | 2026-12-26T14:05:00Z
+            2026-12-26 14:05:07.123456+01     | 2026-12-26T13:05:07.123456Z
+            2026-12-26 14:05:07 UTC           | 2026-12-26T14:05:07Z
+            2026-12-26T14:05:07.5z            | 2026-12-26T14:05:07.500Z
+            2026-12-26 14:05 -0530            | 2026-12-26T19:35:00Z
+            2026-12-26 14:05 UTC+2            | 2026-12-26T12:05:00Z
+            2026-07-01 14:05 local            | 2026-07-01T12:05:00Z
+            2026-12-26 14:05 america/new_york | 2026-12-26T19:05:00Z
+            2026-12-26                        | 2026-12-26T00:00:00Z
+            14:05                             | 2026-12-26T14:05:00Z
+            0:05 local                        | 2026-12-26T23:05:00Z
+            12:05 am                          | 2026-12-26T00:05:00Z
+            2:05pm America/Denver             | 2026-12-26T21:05:00Z
+            yesterday 14:05                   | 2026-12-25T14:05:00Z
+            Yesterday  at 14:05 local         | 2026-12-26T13:05:00Z
+            2h ago                            | 2026-12-26T21:30:00Z
+            10 minutes ago                    | 2026-12-26T23:20:00Z
+            an hour ago                       | 2026-12-26T22:30:00Z
+            0/1a2b3c8                         | 0/1A2B3C8
+            NOW                               | now
+            """)
+    void aMomentIsReadAsPeopleTypeIt(String typed, String sent) {
+        assertEquals(sent, Moment.parse(typed, TIMES).value());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            2026-03-29 02:30 local | Europe/Berlin skips this time
+            2026-10-25 02:30 local | 2026-10-25T02:30+02:00 for the first or 2026-10-25T02:30+01:00 for the second
+            14:05 CST              | write the zone as an offset
+            1405                   | an LSN like
+            25:00                  | an LSN like
+            14:05 pm               | an LSN like
+            12/26/2026             | an LSN like
+            ''                     | an LSN like
+            """)
+    void aMomentWithoutOneMeaningIsRefused(String typed, String advice) {
+        Failure failure = assertThrows(Failure.class, () -> Moment.parse(typed, TIMES));
+        assertTrue(String.valueOf(failure.getMessage()).contains(advice), failure.getMessage());
+        assertEquals(Failure.WRONG_CALL, failure.exitCode());
+    }
+
+    @Test
+    void onlyATimeOfDayWithoutAZoneCanBeMistakenForLocalTime() {
+        assertTrue(TIMES.mayBeMeantAsLocal("yesterday 14:05"));
+        assertFalse(TIMES.mayBeMeantAsLocal("14:05Z") || TIMES.mayBeMeantAsLocal("2h ago"));
+        assertFalse(new Times(NOW, ZoneId.of("Europe/London")).mayBeMeantAsLocal("14:05"));
+    }
+
+    @Test
+    void whatPsqlOrAMessagePrintsIsReadBack() {
+        Random random = Seed.random();
+        DateTimeFormatter psql = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSx", Locale.ROOT);
+        for (int round = 0; round < 500; round++) {
+            Instant time =
+                    NOW.minusNanos(1000 * random.nextLong(Duration.ofDays(400).toNanos() / 1000));
+            ZoneOffset offset = ZoneOffset.ofTotalSeconds(900 * random.nextInt(-48, 57));
+            Moment moment = Moment.parse(psql.format(time.atOffset(offset)), TIMES);
+            assertEquals(time.toString(), moment.value());
+            assertEquals(moment, Moment.parse(moment.toString(), TIMES));
+        }
+    }
+
+    @Test
+    void anyTextIsReadOrRefusedAsAWrongCall() {
+        Random random = Seed.random();
+        List<String> pieces =
+                List.of("2026-10-25|14|:05|:99|9999999|/|-|+| |T|Z|UTC|local|ago|h|pm|yesterday|.|P".split("\\|"));
+        for (int round = 0; round < 3000; round++) {
+            StringBuilder text = new StringBuilder();
+            random.ints(random.nextInt(7), 0, pieces.size()).forEach(piece -> text.append(pieces.get(piece)));
+            try {
+                assertFalse(Moment.parse(text.toString(), TIMES).value().isEmpty());
+            } catch (Failure e) {
+                assertEquals(Failure.WRONG_CALL, e.exitCode(), text.toString());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT0.4S, PT0S", "PT-5M, PT5M", "PT2H, PT-1H-59M-59S"})
+    void aWrongClockIsCorrectedToTheServersSecond(Duration ahead, Duration correction) {
+        assertEquals(correction, ServerClock.skew("Sat, 26 Dec 2026 23:30:00 GMT", NOW.plus(ahead)));
+    }
+}

@@ -136,7 +136,7 @@ final class RemoteBench extends Benchmark {
     }
 
     private int megabytes() {
-        return scale * RemoteDatabase.MEGABYTES_PER_SCALE;
+        return scale * PgBenchTables.MEGABYTES_PER_SCALE;
     }
 
     private void compare(Path directory, FarBucket bucket, List<RemoteState> overBucket) throws Exception {

@@ -4,7 +4,6 @@ import io.spg99.tests.process.BucketRequest;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.FarBucket;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -14,23 +13,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.stream.Stream;
-import org.postgresql.PGConnection;
-import org.postgresql.copy.CopyIn;
 
 /** The demo database of one platform of {@link RemoteBench}, with pgbench's tables. */
 final class RemoteDatabase implements AutoCloseable {
 
-    static final int ROWS_PER_SCALE = 100_000;
-
-    /** The size of pgbench_accounts and its index. */
-    static final int MEGABYTES_PER_SCALE = 15;
-
-    /** The width of pgbench_accounts.filler. */
-    private static final int FILLER = 84;
-
-    private static final int COPY_BYTES = 1 << 16;
     private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(20);
 
     /** Longer than any pause between two requests of a snapshot or of a background pull. */
@@ -66,7 +53,7 @@ final class RemoteDatabase implements AutoCloseable {
     }
 
     int rows() {
-        return scale * ROWS_PER_SCALE;
+        return scale * PgBenchTables.ROWS_PER_SCALE;
     }
 
     PgBench pgbench() {
@@ -86,46 +73,10 @@ final class RemoteDatabase implements AutoCloseable {
         }
     }
 
-    /** As {@code pgbench --initialize} does, but pgbench's filler is blank and would compress to almost nothing. */
     void fill() throws IOException, SQLException {
-        pgbench().initialize("dt");
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            connection.setAutoCommit(false);
-            statement.execute("INSERT INTO pgbench_branches SELECT g, 0 FROM generate_series(1, " + scale + ") g");
-            statement.execute("INSERT INTO pgbench_tellers SELECT g, (g - 1) / 10 + 1, 0 FROM generate_series(1, "
-                    + scale * 10 + ") g");
-            // COPY can freeze rows only in a table that its own transaction has emptied.
-            statement.execute("TRUNCATE pgbench_accounts");
-            copyAccounts(connection
-                    .unwrap(PGConnection.class)
-                    .getCopyAPI()
-                    .copyIn("COPY pgbench_accounts FROM STDIN (FREEZE)"));
-            connection.commit();
+        try (Connection connection = connect()) {
+            PgBenchTables.fill(pgbench(), connection, rows());
         }
-        pgbench().initialize("vp");
-    }
-
-    private void copyAccounts(CopyIn copy) throws SQLException {
-        SplittableRandom random = new SplittableRandom(99);
-        StringBuilder lines = new StringBuilder();
-        for (int row = 1; row <= rows(); row++) {
-            lines.append(row)
-                    .append('\t')
-                    .append((row - 1) / ROWS_PER_SCALE + 1)
-                    .append("\t0\t");
-            for (int i = 0; i < FILLER; i++) {
-                char printable = (char) random.nextInt('!', '~');
-                lines.append(printable == '\\' ? '~' : printable);
-            }
-            lines.append('\n');
-            if (lines.length() >= COPY_BYTES || row == rows()) {
-                byte[] bytes = lines.toString().getBytes(StandardCharsets.US_ASCII);
-                copy.writeToCopy(bytes, 0, bytes.length);
-                lines.setLength(0);
-            }
-        }
-        copy.endCopy();
     }
 
     /** Afterwards the compute's disk and the Pageserver's cache have the table and its index. */

@@ -115,6 +115,32 @@ public final class LocalPostgres implements AutoCloseable {
     }
 
     /**
+     * Copies this server, which must be running, with the machine's {@code pg_basebackup}. The copy is not started.
+     *
+     * @param directory its own, new
+     */
+    public LocalPostgres baseBackup(Path directory, Duration limit) throws IOException {
+        Path program = Program.find("pg_basebackup")
+                .orElseThrow(
+                        () -> new IOException("the program pg_basebackup, version 17 or newer, is not on the PATH"));
+        Path copy = user.createPrivateDirectory(directory).resolve("data");
+        Programs.run(
+                List.of(
+                        program.toString(),
+                        "--host=127.0.0.1",
+                        "--port=" + port,
+                        "--username=local",
+                        "--checkpoint=fast",
+                        "--no-manifest",
+                        "--pgdata=" + copy),
+                Map.of(),
+                "",
+                limit);
+        user.ownTree(copy);
+        return new LocalPostgres(binaries, user, copy, FreePort.on(InetAddress.getLoopbackAddress()));
+    }
+
+    /**
      * A copy of this server, which must be stopped, without its relation files.
      *
      * @param directory   its own, new

@@ -1,0 +1,268 @@
+package io.spg99.bench;
+
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.FarBucket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Branches and restores over a directory and over a {@link FarBucket}, beside copies of a stock server. */
+@Command(
+        name = "branch",
+        description = "Branches and restores, beside pg_basebackup and a start. Needs pg_basebackup 17 and minio.",
+        mixinStandardHelpOptions = true)
+final class BranchBench extends Benchmark {
+
+    private static final int SMALL_MEGABYTES = 10;
+    private static final Pattern SIZE = Pattern.compile("(?i)([1-9]\\d{0,4}) ?MB|([1-9]\\d?) ?GB");
+
+    private enum Row {
+        SLEEPING,
+        BUSY,
+        RESTORE,
+        STORAGE
+    }
+
+    private enum Store {
+        DIRECTORY,
+        BUCKET;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--size",
+            defaultValue = "150MB",
+            description =
+                    "Size of the large database, such as 5GB (default: ${DEFAULT-VALUE}). The small one has 10MB.")
+    private String size;
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "What to measure: sleeping, busy, restore, storage (default: all).")
+    private Set<Row> rows = EnumSet.allOf(Row.class);
+
+    @Option(
+            names = "--stores",
+            split = ",",
+            paramLabel = "STORE",
+            description = "Object storage: directory, bucket (default: both). Only the bucket needs minio.")
+    private Set<Store> stores = EnumSet.allOf(Store.class);
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "3",
+            description = "Interleaved rounds of each row (default: ${DEFAULT-VALUE}).")
+    private int rounds;
+
+    @Option(names = "--clients", defaultValue = "16", description = "Clients of the load (default: ${DEFAULT-VALUE}).")
+    private int clients;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "1",
+            description = "Length of the load before each branch or restore (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
+    @Option(
+            names = "--branches",
+            defaultValue = "100",
+            description = "Branches of the row storage (default: ${DEFAULT-VALUE}).")
+    private int branches;
+
+    @Option(
+            names = "--delay",
+            defaultValue = "25",
+            description = "Milliseconds that each request to the bucket waits (default: ${DEFAULT-VALUE}).")
+    private int delayMillis;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "3",
+            description = "Branches on each platform before the first round (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
+
+    /** The newest first, because a platform must end before its bucket. */
+    private final Deque<AutoCloseable> started = new ArrayDeque<>();
+
+    private final Map<Store, DevProcess> platforms = new EnumMap<>(Store.class);
+
+    /** The databases of one size. */
+    private record Contest(int megabytes, Optional<StockParent> stock, Map<Store, PlatformParent> onPlatforms) {
+
+        Map<String, Parent> parents() {
+            Map<String, Parent> parents = new LinkedHashMap<>();
+            stock.ifPresent(server -> parents.put(BranchWork.STOCK, server));
+            onPlatforms.forEach((store, parent) -> parents.put(store.label(), parent));
+            return parents;
+        }
+    }
+
+    @Override
+    void checkOptions() {
+        if (rounds < 1 || clients < 1 || seconds < 1 || branches < 1 || delayMillis < 0) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--rounds, --clients, --seconds and --branches must be at least 1, and --delay at least 0.");
+        }
+        if (rows.contains(Row.STORAGE) && !stores.contains(Store.DIRECTORY)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "The row storage is measured in the directory: add that to --stores, or choose other --rows.");
+        }
+        largeMegabytes();
+    }
+
+    private int largeMegabytes() {
+        Matcher parts = SIZE.matcher(size);
+        if (!parts.matches()) {
+            throw new ParameterException(spec.commandLine(), "--size must be like 500MB or 5GB, and below 100GB.");
+        }
+        return parts.group(1) == null ? Integer.parseInt(parts.group(2)) * 1000 : Integer.parseInt(parts.group(1));
+    }
+
+    @Override
+    void measure(Path directory) throws Exception {
+        try {
+            measure(prepare(directory));
+        } finally {
+            closeAll();
+        }
+    }
+
+    private void closeAll() throws Exception {
+        if (!started.isEmpty()) {
+            try {
+                started.pop().close();
+            } finally {
+                closeAll();
+            }
+        }
+    }
+
+    private <T extends AutoCloseable> T keep(T running) {
+        started.push(running);
+        return running;
+    }
+
+    private boolean comparesCopies() {
+        return rows.contains(Row.SLEEPING) || rows.contains(Row.BUSY);
+    }
+
+    /** Leaves filled, resting databases, the large ones last. The bucket gets its delay only then, to save time. */
+    private List<Contest> prepare(Path directory) throws Exception {
+        System.out.println("starting in " + directory);
+        Optional<FarBucket> bucket = stores.contains(Store.BUCKET)
+                ? Optional.of(keep(FarBucket.start(directory.resolve("s3"))))
+                : Optional.empty();
+        for (Store store : stores) {
+            Map<String, String> environment = store == Store.BUCKET
+                    ? bucket.orElseThrow().environment(store.label())
+                    : Map.of("SPG99_OBJECT_STORAGE", "local");
+            platforms.put(store, keep(DevProcess.start(directory.resolve(store.label()), environment)));
+        }
+        List<Contest> contests = new ArrayList<>();
+        List<Integer> sizes = comparesCopies()
+                ? Stream.of(SMALL_MEGABYTES, largeMegabytes()).distinct().toList()
+                : List.of(largeMegabytes());
+        for (int megabytes : sizes) {
+            contests.add(contest(directory, megabytes));
+        }
+        System.out.println("filling databases of " + sizes + " MB");
+        fill(contests);
+        for (PlatformParent parent : contests.getFirst().onPlatforms().values()) {
+            for (int branch = 0; branch < warmUp; branch++) {
+                parent.copyToFirstRow();
+            }
+        }
+        bucket.ifPresent(far -> far.delay(Duration.ofMillis(delayMillis)));
+        return contests;
+    }
+
+    private Contest contest(Path directory, int megabytes) throws Exception {
+        int accounts =
+                Math.toIntExact((long) megabytes * PgBenchTables.ROWS_PER_SCALE / PgBenchTables.MEGABYTES_PER_SCALE);
+        Optional<StockParent> stock = Optional.empty();
+        if (comparesCopies()) {
+            stock = Optional.of(keep(new StockParent(directory.resolve("stock-" + megabytes), accounts)));
+            stock.get().checkProgram();
+        }
+        Map<Store, PlatformParent> parents = new EnumMap<>(Store.class);
+        platforms.forEach((store, dev) -> parents.put(store, new PlatformParent(dev, accounts)));
+        return new Contest(megabytes, stock, parents);
+    }
+
+    private static void fill(List<Contest> contests) throws Exception {
+        List<Callable<Parent>> fills = new ArrayList<>();
+        for (Contest contest : contests) {
+            for (Parent parent : contest.parents().values()) {
+                fills.add(() -> {
+                    parent.fill();
+                    parent.rest();
+                    return parent;
+                });
+            }
+        }
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            for (Future<Parent> fill : threads.invokeAll(fills)) {
+                fill.get();
+            }
+        }
+    }
+
+    private void measure(List<Contest> contests) throws Exception {
+        BranchWork work = new BranchWork(rounds, clients, Duration.ofSeconds(seconds));
+        for (Row row : List.of(Row.SLEEPING, Row.BUSY)) {
+            for (Contest contest : rows.contains(row) ? contests : List.<Contest>of()) {
+                System.out.printf(
+                        "request to first row, %s parent of %d MB%n",
+                        row == Row.BUSY ? "busy" : "sleeping", contest.megabytes());
+                work.firstRow(contest.parents(), row == Row.BUSY);
+            }
+        }
+        Contest large = contests.getLast();
+        if (rows.contains(Row.RESTORE)) {
+            System.out.printf("restore of %d MB under %d clients%n", large.megabytes(), clients);
+            for (Map.Entry<Store, PlatformParent> parent : large.onPlatforms().entrySet()) {
+                work.restore(parent.getKey().label(), parent.getValue());
+            }
+        }
+        if (rows.contains(Row.STORAGE)) {
+            System.out.printf("%d branches of %d MB%n", branches, large.megabytes());
+            BranchWork.storage(
+                    Objects.requireNonNull(platforms.get(Store.DIRECTORY)),
+                    Objects.requireNonNull(large.onPlatforms().get(Store.DIRECTORY)),
+                    branches);
+        }
+    }
+}

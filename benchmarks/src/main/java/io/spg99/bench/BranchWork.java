@@ -1,0 +1,116 @@
+package io.spg99.bench;
+
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * The measurements of {@link BranchBench}. Each prints its lines as soon as it has them.
+ *
+ * @param lead how long the clients run before each request
+ */
+record BranchWork(int rounds, int clients, Duration lead) {
+
+    /** The name of the baseline among the parents. */
+    static final String STOCK = "pg_basebackup";
+
+    private static final int BRANCHES_AT_ONCE = 2;
+
+    /** Compares the time from the request to the first row of a copy. */
+    void firstRow(Map<String, Parent> parents, boolean busy) throws IOException, SQLException, InterruptedException {
+        Map<String, Samples> times = new LinkedHashMap<>();
+        for (int round = 0; round < rounds; round++) {
+            for (Map.Entry<String, Parent> parent : parents.entrySet()) {
+                Duration taken =
+                        busy ? underLoad(parent.getValue()) : parent.getValue().copyToFirstRow();
+                times.computeIfAbsent(parent.getKey(), name -> new Samples()).add(taken);
+            }
+        }
+        double stock = Objects.requireNonNull(times.get(STOCK)).medianMillis();
+        times.forEach((name, samples) -> System.out.printf(
+                "  %-14s median %7.0f ms, most %7.0f ms, ratio %5.2f%n",
+                name, samples.medianMillis(), samples.percentileMillis(100), samples.medianMillis() / stock));
+    }
+
+    private Duration underLoad(Parent parent) throws IOException, SQLException, InterruptedException {
+        Duration taken;
+        try (TpcbClients load = TpcbClients.start(parent, clients)) {
+            Thread.sleep(lead);
+            taken = parent.copyToFirstRow();
+            if (load.mostErrors() > 0) {
+                throw new IllegalStateException("a client of the parent had errors: count=" + load.mostErrors());
+            }
+        }
+        // Otherwise its snapshots would take processor time from the next measurement.
+        parent.rest();
+        return taken;
+    }
+
+    /** Measures what the clients of a database notice of a restore to the middle of their run. */
+    void restore(String name, PlatformParent parent) throws InterruptedException {
+        Samples pauses = new Samples();
+        Samples before = new Samples();
+        Samples requests = new Samples();
+        int errors = 0;
+        for (int round = 0; round < rounds; round++) {
+            try (TpcbClients load = TpcbClients.start(parent, clients)) {
+                load.takeLongestPause();
+                Thread.sleep(lead);
+                before.add(load.takeLongestPause());
+                long begin = System.nanoTime();
+                parent.restore(Instant.now().minus(lead.dividedBy(2)));
+                requests.add(Duration.ofNanos(System.nanoTime() - begin));
+                load.awaitCommits();
+                pauses.add(load.takeLongestPause());
+                errors = Math.max(errors, load.mostErrors());
+            }
+        }
+        parent.rest();
+        System.out.printf(
+                "  %-14s pause: median %.0f ms, most %.0f ms (%.0f ms without a restore); whole restore: median %.0f ms;"
+                        + " most errors of a client: %d%n",
+                name,
+                pauses.medianMillis(),
+                pauses.percentileMillis(100),
+                before.medianMillis(),
+                requests.medianMillis(),
+                errors);
+    }
+
+    /** Adds up the objects of new branches, including their pins in the parent's timeline. */
+    static void storage(DevProcess dev, PlatformParent parent, int count)
+            throws IOException, InterruptedException, ExecutionException {
+        Callable<String> branch = () -> parent.branch().path("timeline_id").asText();
+        List<String> timelines = new ArrayList<>();
+        long begin = System.nanoTime();
+        try (ExecutorService threads = Executors.newFixedThreadPool(BRANCHES_AT_ONCE)) {
+            for (Future<String> made : threads.invokeAll(Collections.nCopies(count, branch))) {
+                timelines.add(made.get());
+            }
+        }
+        double seconds = (System.nanoTime() - begin) / 1e9;
+        ObjectStore objects = new LocalObjectStore(dev.data().resolve("objects"));
+        long bytes = objects.size("timelines/" + parent.timeline() + "/pins/");
+        for (String timeline : timelines) {
+            bytes += objects.size("timelines/" + timeline + "/");
+        }
+        System.out.printf(
+                "  %.1f MB in object storage, %.0f kB for each; created in %.1f s%n",
+                bytes / 1e6, bytes / 1e3 / count, seconds);
+    }
+}

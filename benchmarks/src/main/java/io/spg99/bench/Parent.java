@@ -1,0 +1,38 @@
+package io.spg99.bench;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+
+/** A database with pgbench's tables that {@link BranchBench} copies. */
+interface Parent {
+
+    /** Only a hang reaches it, also with many gigabytes. */
+    Duration LIMIT = Duration.ofMinutes(20);
+
+    int accounts();
+
+    Connection connect() throws SQLException;
+
+    void fill() throws IOException, SQLException;
+
+    /** Returns when it does no more work for what was written to it. */
+    void rest() throws SQLException;
+
+    /** Makes a writable copy and reads a row from it. Returns how long that took, without the copy's removal. */
+    Duration copyToFirstRow() throws IOException, SQLException;
+
+    /** Reads the last account, which only a complete copy has. */
+    default void readRow(Connection copy) throws SQLException {
+        try (Statement statement = copy.createStatement();
+                ResultSet row =
+                        statement.executeQuery("SELECT abalance FROM pgbench_accounts WHERE aid = " + accounts())) {
+            if (!row.next()) {
+                throw new IllegalStateException("the copy lacks a row: aid=" + accounts());
+            }
+        }
+    }
+}

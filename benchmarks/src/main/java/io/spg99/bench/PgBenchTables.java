@@ -1,0 +1,74 @@
+package io.spg99.bench;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.SplittableRandom;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyIn;
+
+/** pgbench's tables with random text in the accounts. pgbench's own filler is blank and compresses to almost nothing. */
+final class PgBenchTables {
+
+    static final int ROWS_PER_SCALE = 100_000;
+
+    /** The size of pgbench_accounts and its index. */
+    static final int MEGABYTES_PER_SCALE = 15;
+
+    /** The width of pgbench_accounts.filler. */
+    private static final int FILLER = 84;
+
+    private static final int COPY_BYTES = 1 << 16;
+
+    private PgBenchTables() {}
+
+    static int scale(int accounts) {
+        return Math.ceilDiv(accounts, ROWS_PER_SCALE);
+    }
+
+    /** @param connection to the database of {@code pgbench} */
+    static void fill(PgBench pgbench, Connection connection, int accounts) throws IOException, SQLException {
+        int scale = scale(accounts);
+        pgbench.initialize("dt");
+        try (Statement statement = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            statement.execute("INSERT INTO pgbench_branches SELECT g, 0 FROM generate_series(1, " + scale + ") g");
+            statement.execute("INSERT INTO pgbench_tellers SELECT g, (g - 1) / 10 + 1, 0 FROM generate_series(1, "
+                    + scale * 10 + ") g");
+            // COPY can freeze rows only in a table that its own transaction has emptied.
+            statement.execute("TRUNCATE pgbench_accounts");
+            copyAccounts(
+                    connection
+                            .unwrap(PGConnection.class)
+                            .getCopyAPI()
+                            .copyIn("COPY pgbench_accounts FROM STDIN (FREEZE)"),
+                    accounts);
+            connection.commit();
+        }
+        pgbench.initialize("vp");
+    }
+
+    private static void copyAccounts(CopyIn copy, int rows) throws SQLException {
+        SplittableRandom random = new SplittableRandom(99);
+        StringBuilder lines = new StringBuilder();
+        for (int row = 1; row <= rows; row++) {
+            lines.append(row)
+                    .append('\t')
+                    .append((row - 1) / ROWS_PER_SCALE + 1)
+                    .append("\t0\t");
+            for (int i = 0; i < FILLER; i++) {
+                char printable = (char) random.nextInt('!', '~');
+                lines.append(printable == '\\' ? '~' : printable);
+            }
+            lines.append('\n');
+            if (lines.length() >= COPY_BYTES || row == rows) {
+                byte[] bytes = lines.toString().getBytes(StandardCharsets.US_ASCII);
+                copy.writeToCopy(bytes, 0, bytes.length);
+                lines.setLength(0);
+            }
+        }
+        copy.endCopy();
+    }
+}

@@ -1,0 +1,115 @@
+package io.spg99.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A database of a platform, which is branched and restored through the HTTP API. */
+final class PlatformParent implements Parent {
+
+    private final DevProcess dev;
+    private final ApiClient api;
+    private final String tenant;
+    private final String list;
+    private final String name;
+    private final int accounts;
+    private final AtomicInteger branches = new AtomicInteger();
+
+    PlatformParent(DevProcess dev, int accounts) {
+        this.dev = dev;
+        this.api = dev.api();
+        this.tenant = dev.get("tenant");
+        this.list = "/v2/tenants/" + tenant + "/dbs";
+        this.name = "accounts_" + accounts;
+        this.accounts = accounts;
+    }
+
+    @Override
+    public int accounts() {
+        return accounts;
+    }
+
+    @Override
+    public Connection connect() throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(name), dev.user(), dev.password());
+    }
+
+    @Override
+    public void fill() throws IOException, SQLException {
+        accepted(api.post(list, "{\"name\": \"%s\", \"idle_timeout\": \"never\"}".formatted(name)));
+        Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+        login.put("PGDATABASE", name);
+        try (Connection connection = connect()) {
+            PgBenchTables.fill(new PgBench(name, login), connection, accounts);
+        }
+    }
+
+    @Override
+    public void rest() {
+        api.stop(tenant, name);
+        api.awaitSnapshot(tenant, name, LIMIT);
+    }
+
+    /** Returns the API's answer, when the branch exists. */
+    JsonNode branch() {
+        String branch = name + "_" + branches.incrementAndGet();
+        JsonNode made = accepted(
+                api.post(list, "{\"name\": \"%s\", \"from\": {\"database\": \"%s\"}}".formatted(branch, name)));
+        if (isCreating(made)) {
+            api.awaitDatabase(tenant, branch, LIMIT, database -> !isCreating(database));
+        }
+        return made;
+    }
+
+    private static boolean isCreating(JsonNode database) {
+        return database.path("state").asText().equals("creating");
+    }
+
+    @Override
+    public Duration copyToFirstRow() throws SQLException {
+        long begin = System.nanoTime();
+        JsonNode made = branch();
+        String branch = made.path("name").asText();
+        String[] login = URI.create(made.path("dsn").asText()).getUserInfo().split(":", 2);
+        Duration taken;
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(branch), login[0], login[1])) {
+            readRow(connection);
+            taken = Duration.ofNanos(System.nanoTime() - begin);
+        }
+        accepted(api.delete(list + "/" + branch + "?force=true"));
+        api.awaitDatabase(tenant, branch, LIMIT, database -> !database.has("state"));
+        return taken;
+    }
+
+    String timeline() {
+        return api.database(tenant, name).path("timeline_id").asText();
+    }
+
+    /** Returns when the restore is over. */
+    void restore(Instant to) {
+        String before = timeline();
+        accepted(api.post(list + "/" + name + "/restore", "{\"at\": \"%s\"}".formatted(to)));
+        JsonNode after = api.awaitDatabase(
+                tenant, name, LIMIT, database -> !database.path("restoring").asBoolean());
+        if (after.path("timeline_id").asText().equals(before)) {
+            throw new IllegalStateException("the restore failed: " + after.path("last_error"));
+        }
+    }
+
+    private static JsonNode accepted(ApiClient.Answer answer) {
+        if (answer.status() / 100 != 2) {
+            throw new IllegalStateException("the API refused: status=" + answer.status() + " body=" + answer.body());
+        }
+        return answer.body();
+    }
+}

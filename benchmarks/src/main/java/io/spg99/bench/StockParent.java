@@ -1,0 +1,83 @@
+package io.spg99.bench;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.tests.process.LocalPostgres;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+
+/** A stock server, which is copied with {@code pg_basebackup}. */
+final class StockParent implements Parent, AutoCloseable {
+
+    private final LocalPostgres server;
+    private final Path copy;
+    private final int accounts;
+
+    /** @param directory its own, new */
+    StockParent(Path directory, int accounts) throws IOException {
+        this.server = LocalPostgres.create(directory);
+        this.copy = directory.resolve("copy");
+        this.accounts = accounts;
+        server.start();
+    }
+
+    /** Fails if {@code pg_basebackup} is missing or too old, which is better known before gigabytes are loaded. */
+    void checkProgram() throws IOException {
+        server.baseBackup(copy, LIMIT);
+        FileTree.delete(copy);
+    }
+
+    @Override
+    public int accounts() {
+        return accounts;
+    }
+
+    @Override
+    public Connection connect() throws SQLException {
+        return server.connect();
+    }
+
+    @Override
+    public void fill() throws IOException, SQLException {
+        Map<String, String> login = Map.of(
+                "PGHOST", "127.0.0.1",
+                "PGPORT", String.valueOf(server.port()),
+                "PGUSER", "local",
+                "PGDATABASE", "postgres");
+        try (Connection connection = connect()) {
+            PgBenchTables.fill(new PgBench("stock", login), connection, accounts);
+        }
+    }
+
+    /** It keeps running, because {@code pg_basebackup} needs that. */
+    @Override
+    public void rest() throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CHECKPOINT");
+        }
+    }
+
+    @Override
+    public Duration copyToFirstRow() throws IOException, SQLException {
+        long begin = System.nanoTime();
+        try (LocalPostgres backup = server.baseBackup(copy, LIMIT)) {
+            backup.start();
+            try (Connection connection = backup.connect()) {
+                readRow(connection);
+                return Duration.ofNanos(System.nanoTime() - begin);
+            }
+        } finally {
+            FileTree.delete(copy);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+    }
+}

@@ -1,0 +1,139 @@
+package io.spg99.bench;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clients that run pgbench's TPC-B transaction until they are closed. Unlike pgbench's own, they reconnect after an
+ * error, as an application does.
+ */
+final class TpcbClients implements AutoCloseable {
+
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+
+    private final Parent database;
+    private final List<Thread> threads;
+
+    /** For each client, the {@link System#nanoTime} at which its last committed transaction began. */
+    private final AtomicLongArray begun;
+
+    private final AtomicIntegerArray errors;
+    private volatile @Nullable SQLException lastError;
+    private volatile boolean closed;
+
+    private long lastCommit = System.nanoTime();
+    private long longestPause;
+
+    private TpcbClients(Parent database, int clients) {
+        this.database = database;
+        this.errors = new AtomicIntegerArray(clients);
+        this.begun = new AtomicLongArray(IntStream.range(0, clients)
+                .mapToLong(client -> System.nanoTime())
+                .toArray());
+        this.threads = IntStream.range(0, clients)
+                .mapToObj(client -> Thread.ofPlatform().daemon().unstarted(() -> run(client)))
+                .toList();
+    }
+
+    /** Returns when each client has committed. */
+    static TpcbClients start(Parent database, int clients) {
+        TpcbClients load = new TpcbClients(database, clients);
+        load.threads.forEach(Thread::start);
+        load.awaitCommits();
+        return load;
+    }
+
+    /** Waits until each client has committed a transaction that began after this call. */
+    void awaitCommits() {
+        long since = System.nanoTime();
+        while (IntStream.range(0, begun.length()).anyMatch(client -> begun.get(client) - since < 0)) {
+            if (System.nanoTime() - since > LIMIT.toNanos()) {
+                closed = true;
+                throw new IllegalStateException("a client has not committed for " + LIMIT, lastError);
+            }
+            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+        }
+    }
+
+    /** Returns the longest time in which no client committed, since the previous call. */
+    synchronized Duration takeLongestPause() {
+        Duration pause = Duration.ofNanos(longestPause);
+        longestPause = 0;
+        return pause;
+    }
+
+    /** Returns the highest number of errors that one client has had. */
+    int mostErrors() {
+        return IntStream.range(0, errors.length()).map(errors::get).max().orElse(0);
+    }
+
+    private synchronized void committed() {
+        long now = System.nanoTime();
+        longestPause = Math.max(longestPause, now - lastCommit);
+        lastCommit = now;
+    }
+
+    private void run(int client) {
+        SplittableRandom random = new SplittableRandom();
+        while (!closed) {
+            try (Connection connection = database.connect()) {
+                connection.setAutoCommit(false);
+                while (!closed) {
+                    long begin = System.nanoTime();
+                    transact(connection, random);
+                    committed();
+                    begun.set(client, begin);
+                }
+            } catch (SQLException e) {
+                lastError = e;
+                errors.incrementAndGet(client);
+                LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+            }
+        }
+    }
+
+    private void transact(Connection connection, SplittableRandom random) throws SQLException {
+        int scale = PgBenchTables.scale(database.accounts());
+        int account = 1 + random.nextInt(database.accounts());
+        int teller = 1 + random.nextInt(10 * scale);
+        int branch = 1 + random.nextInt(scale);
+        int delta = random.nextInt(-5000, 5001);
+        execute(connection, "UPDATE pgbench_accounts SET abalance = abalance + ? WHERE aid = ?", delta, account);
+        execute(connection, "SELECT abalance FROM pgbench_accounts WHERE aid = ?", account);
+        execute(connection, "UPDATE pgbench_tellers SET tbalance = tbalance + ? WHERE tid = ?", delta, teller);
+        execute(connection, "UPDATE pgbench_branches SET bbalance = bbalance + ? WHERE bid = ?", delta, branch);
+        execute(connection, "INSERT INTO pgbench_history VALUES (?, ?, ?, ?, now())", teller, branch, account, delta);
+        connection.commit();
+    }
+
+    private static void execute(Connection connection, String sql, int... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < values.length; i++) {
+                statement.setInt(i + 1, values[i]);
+            }
+            statement.execute();
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        try {
+            for (Thread thread : threads) {
+                thread.join(LIMIT);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -15,7 +15,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +40,7 @@ class ClientIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
     private static final Path RECIPES = Path.of("..", "docs", "reference", "cli.md");
+    private static final Path HISTORY_GUIDE = Path.of("..", "docs", "guide", "branches-and-restore.md");
     private static final int LIMIT_SECONDS = 180;
 
     private static final String CLEAR_SCREEN = "\033[H\033[2J";
@@ -149,7 +149,7 @@ class ClientIT {
         }
     }
 
-    /** Every command, so that a new one cannot be forgotten here. */
+    /** Every command, so that a new one cannot be forgotten. Those that take longer run once, in the guide. */
     @Test
     void theDayHasEveryCommandThatHelpLists() throws Exception {
         String help = pipe("./spg99 --help").out();
@@ -160,6 +160,8 @@ class ClientIT {
             listed.add(names.group(1));
         }
         listed.removeAll(Set.of("pgbench", "pg_dump"));
+        String guide = String.join("", recipes(HISTORY_GUIDE));
+        listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(
                 listed,
                 listed.stream()
@@ -336,17 +338,38 @@ class ClientIT {
         for (String program : List.of("psql", "pgbench", "jq")) {
             assumeTrue(isInstalled(program), program + " is not installed");
         }
-        String text = Files.readString(RECIPES);
-        List<String> recipes = new ArrayList<>();
-        Matcher blocks = Pattern.compile("(?s)```sh\n(.*?)```").matcher(text);
-        while (blocks.find()) {
-            recipes.add(blocks.group(1));
-        }
+        List<String> recipes = recipes(RECIPES);
         assertTrue(recipes.size() > 10, "recipes=" + recipes.size());
         for (String recipe : recipes) {
             Outcome outcome = pipe("set -eu -o pipefail\n" + recipe);
             assertEquals(0, outcome.exitCode(), recipe + outcome);
         }
+    }
+
+    @Test
+    void theGuideToBranchesAndRestoreWorks() throws Exception {
+        for (String program : List.of("psql", "jq")) {
+            assumeTrue(isInstalled(program), program + " is not installed");
+        }
+        Outcome outcome = pipe("set -eu -o pipefail\n" + String.join("", recipes(HISTORY_GUIDE)));
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        List<String> counts = Pattern.compile("(?m)^ count *\n-+\n +(\\d+)$")
+                .matcher(outcome.out())
+                .results()
+                .map(count -> count.group(1))
+                .toList();
+        // The changed branch, the reset one, the branch before the DELETE, the restore, its undoing, the copied rows.
+        assertEquals(List.of("5001", "5000", "5000", "5000", "1", "5001"), counts, outcome.toString());
+        assertTrue(outcome.out().contains("DELETE 5000 rows of public.sale"), outcome.toString());
+        assertFalse(outcome.toString().contains("postgres://"), "a DSN is in the log");
+    }
+
+    private static List<String> recipes(Path page) throws IOException {
+        return Pattern.compile("(?s)```sh\n(.*?)```")
+                .matcher(Files.readString(page))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
     }
 
     private static boolean isInstalled(String program) throws Exception {

@@ -46,12 +46,9 @@ final class BranchCommands {
         Json dsn = made.get("dsn");
         made.fields().keySet().removeAll(LOGIN_FIELDS);
         Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
-        Moment found = moment.equals(Moment.NOW) && !branch.get("branched_at").isNull()
-                ? new Moment(branch.get("branched_at").text())
-                : moment;
         call.caller()
                 .say("Created %s from %s as of %s. 'spg99 dsn %s' prints its connection string."
-                        .formatted(name, parent, found, name));
+                        .formatted(name, parent, moment.resolved(branch.get("branched_at")), name));
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;
         // A table that does not go to a terminal usually goes to a job's log, where no password belongs.

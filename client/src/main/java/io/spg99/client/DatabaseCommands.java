@@ -23,7 +23,7 @@ final class DatabaseCommands {
     private static final List<String> HISTORY_COLUMNS = List.of(
             "HISTORY=history_bytes",
             "RETENTION=" + HistoryRetention.FIELD,
-            "ARCHIVE LAG=" + ArchiveLag.FIELD,
+            "ARCHIVE LAG (S)=archive_lag_seconds",
             "PARENT=parent",
             "EXPIRES=expires_at");
 
@@ -105,10 +105,10 @@ final class DatabaseCommands {
     private static void list(Call call) {
         Optional<String> state = call.value("--state");
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> print(call, output, databases(call, state)));
+            Watch.untilInterrupted(call, output -> print(output, databases(call, state)));
         }
         List<Json> found = databases(call, state);
-        print(call, call.output(), found);
+        print(call.output(), found);
         if (found.isEmpty()) {
             String advice = state.isEmpty() || STATES.contains(state.get())
                     ? "'spg99 db create TENANT/DB' creates one."
@@ -120,10 +120,7 @@ final class DatabaseCommands {
     }
 
     /** Leaves out the columns about history in which no database has a value. */
-    private static void print(Call call, Output output, List<Json> databases) {
-        if (output.isTable()) {
-            databases.forEach(database -> database.with(ArchiveLag.FIELD, ArchiveLag.of(database, call.api())));
-        }
+    private static void print(Output output, List<Json> databases) {
         Stream<String> used = HISTORY_COLUMNS.stream()
                 .filter(column -> databases.stream()
                         .anyMatch(database -> !database.get(column.substring(column.indexOf('=') + 1))
@@ -193,18 +190,14 @@ final class DatabaseCommands {
     }
 
     private static void show(Call call) {
+        String path = call.database().path();
         if (call.has("--watch")) {
-            Watch.untilInterrupted(call, output -> show(call, output));
+            Watch.untilInterrupted(
+                    call,
+                    output ->
+                            DatabaseSummary.printWithDetails(output, call.api().get(path)));
         }
-        show(call, call.output());
-    }
-
-    private static void show(Call call, Output output) {
-        Json database = call.api().get(call.database().path());
-        if (output.isTable()) {
-            database.with(ArchiveLag.FIELD, ArchiveLag.of(database, call.api()));
-        }
-        DatabaseSummary.printWithDetails(output, database);
+        DatabaseSummary.printWithDetails(call.output(), call.api().get(path));
     }
 
     private static void set(Call call) {

@@ -28,7 +28,7 @@ final class DatabaseSummary {
             "storage_bytes",
             "history_bytes",
             HistoryRetention.FIELD,
-            ArchiveLag.FIELD,
+            "archive_lag_seconds",
             "last_used_at");
 
     private DatabaseSummary() {}

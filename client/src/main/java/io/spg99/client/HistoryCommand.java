@@ -35,12 +35,12 @@ final class HistoryCommand {
         BranchTree tree = new BranchTree(database, call.api().all(name.listPath()));
         Output output = call.output();
         if (output.isTable()) {
-            output.one(overview(history, database, call.api()));
+            output.one(overview(history, database));
             printRestores(output, history.get("restores").items());
             printCommits(output, history.get("notable_commits").items());
             printTree(output, tree);
         } else {
-            List.of("parent", "archived_at", "storage_bytes", "history_bytes")
+            List.of("parent", "archive_lag_seconds", "storage_bytes", "history_bytes")
                     .forEach(field -> history.with(field, database.get(field)));
             output.one(history.with("branches", Json.list(tree.branches())));
         }
@@ -49,7 +49,7 @@ final class HistoryCommand {
     }
 
     /** The window's ends keep their fractions of a second, so that both are inside it when they are pasted. */
-    private static Json overview(Json history, Json database, Api api) {
+    private static Json overview(Json history, Json database) {
         Json stored = database.get("storage_bytes");
         Json past = database.get("history_bytes");
         return Json.object()
@@ -57,7 +57,7 @@ final class HistoryCommand {
                 .with("latest", end(history, "latest"))
                 .with("last_commit_at", history.get("last_commit_at"))
                 .with(HistoryRetention.FIELD, history.get(HistoryRetention.FIELD))
-                .with(ArchiveLag.FIELD, ArchiveLag.of(database, api))
+                .with("archive_lag_seconds", database.get("archive_lag_seconds"))
                 .with("live_bytes", stored.isNull() ? stored : Json.of(Math.max(0, stored.number() - past.number())))
                 .with("history_bytes", past)
                 .with("parent", database.get("parent"))

@@ -49,9 +49,14 @@ record Moment(String value) {
                                 .formatted(text, Times.RULE)));
     }
 
-    /** Returns the words for it in a message. */
+    /** Returns the time that the server has taken for {@code now}, or else this moment. */
+    Moment resolved(Json time) {
+        return equals(NOW) && !time.isNull() ? new Moment(time.text()) : this;
+    }
+
+    /** Returns the words for it in a message. Commit times have microseconds, so further digits mean nothing. */
     @Override
     public String toString() {
-        return LSN.matcher(value).matches() ? "LSN " + value : value.replaceFirst("T(.*)Z", " $1 UTC");
+        return LSN.matcher(value).matches() ? "LSN " + value : value.replaceFirst("T(.{8,15})\\d*Z", " $1 UTC");
     }
 }

@@ -37,6 +37,7 @@ final class Refusals {
                 .replace("one of " + Arrays.toString(Size.values()), Size.choices())
                 .replace("field \"profile\"", "the size")
                 .replace("nothing at this path", "nothing of that name")
+                .replace("or null for no expiry", "or never")
                 .replace("use scope account", "leave out --tenant");
         text = ROUTE_ADVICE.matcher(text).replaceFirst("");
         text = FLAG.matcher(text)

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import java.util.List;
+import java.util.function.Function;
 
 /** {@code spg99 db restore} and {@code db reset}. Both replace the contents of a database, and keep its DSN. */
 final class RestoreCommands {
@@ -44,10 +45,10 @@ final class RestoreCommands {
             Json last = lastRestore(call);
             String target = "to its state before the %s of %s"
                     .formatted(last.get("kind").text(), new Moment(Cells.text("at", last.get("at"))));
-            replace(call, database, Kind.RESTORE, target, Json.object().with("at", last.get("undo_lsn")));
+            replace(call, database, Kind.RESTORE, at -> target, Json.object().with("at", last.get("undo_lsn")));
         } else {
             Moment moment = Moment.of(call);
-            replace(call, database, Kind.RESTORE, "to " + moment, Json.object().with("at", moment.value()));
+            replace(call, database, Kind.RESTORE, at -> "to " + moment.resolved(at), Json.object().with("at", moment.value()));
         }
     }
 
@@ -84,7 +85,7 @@ final class RestoreCommands {
         }
         Moment moment = Moment.of(call);
         Json body = Json.object().with("from", BranchCommands.from(call, parent, moment));
-        replace(call, database, Kind.RESET, "to %s as of %s".formatted(parent, moment), body);
+        replace(call, database, Kind.RESET, at -> "to %s as of %s".formatted(parent, moment.resolved(at)), body);
     }
 
     private static Json read(Call call) {
@@ -106,14 +107,15 @@ final class RestoreCommands {
         }
     }
 
-    private static void replace(Call call, Json before, Kind kind, String target, Json body) {
+    /** @param target the words for the moment, given the time that the server has found for it, or null */
+    private static void replace(Call call, Json before, Kind kind, Function<Json, String> target, Json body) {
         DatabaseName name = call.database();
         String undo = howToUndo(name, before);
         call.confirm("%s %s on %s %s? Its open transactions fail. %s"
-                .formatted(kind.verb, name, call.api().server().url(), target, undo));
+                .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, before, accepted);
-        call.caller().say("%s %s %s. %s".formatted(kind.done, name, target, undo));
+        call.caller().say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
         DatabaseSummary.print(
                 call.output(), after.with("at", accepted.get("at")).with("at_lsn", accepted.get("at_lsn")));
     }

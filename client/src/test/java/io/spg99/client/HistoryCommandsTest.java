@@ -164,19 +164,17 @@ class HistoryCommandsTest {
     @Test
     void theHistoryHasTheWindowItsCostTheCommitsAndTheTree() {
         shop.with("storage_bytes", 30_000_000).with("history_bytes", 10_000_000);
-        shop.with("archived_at", "2026-01-01T00:00:00Z")
-                .with("archived_lsn", "1/0")
-                .with("wal_lsn", "0/FFFFFFFF");
+        shop.with("archive_lag_seconds", 3);
         branch("nested", "preview");
         branch("test", "shop");
         Outcome outcome = run("db history acme/shop --limit 1 --before 0/800");
         assertEquals("""
-                earliest           2026-12-25T14:00:00.5Z (LSN 0/100)
-                latest             2026-12-26T14:00:00Z (LSN 0/900)
-                history_retention  1d
-                archive_lag        0s
-                live_bytes         20.0 MB
-                history_bytes      10.0 MB
+                earliest             2026-12-25T14:00:00.5Z (LSN 0/100)
+                latest               2026-12-26T14:00:00Z (LSN 0/900)
+                history_retention    1d
+                archive_lag_seconds  3
+                live_bytes           20.0 MB
+                history_bytes        10.0 MB
 
                 Restores:
                 AT                    KIND     FROM  TO TIME  TO LSN  UNDO LSN
@@ -204,13 +202,9 @@ class HistoryCommandsTest {
 
     @Test
     void theListShowsParentsAndHowFarTheBucketIsBehind() {
-        Instant archived = Instant.now().minusSeconds(3630);
-        shop.with("archived_at", archived.toString())
-                .with("archived_lsn", "0/100")
-                .with("wal_lsn", "0/200");
+        shop.with("archive_lag_seconds", 3);
         List<String> lines = run("db list acme").out().lines().toList();
-        assertTrue(lines.get(0).endsWith("RETENTION  ARCHIVE LAG  PARENT"), lines.toString());
-        assertTrue(lines.get(1).contains("  1h") && lines.get(2).endsWith("  shop"), lines.toString());
-        assertFalse(run("db list acme -o json").out().contains(ArchiveLag.FIELD));
+        assertTrue(lines.get(0).endsWith("RETENTION  ARCHIVE LAG (S)  PARENT"), lines.toString());
+        assertTrue(lines.get(1).contains("  3  ") && lines.get(2).endsWith("  shop"), lines.toString());
     }
 }

@@ -70,7 +70,7 @@ public final class SealProtocol {
     /**
      * @param collector removes what this attempt has stored if the new timeline was deleted meanwhile
      * @param archive   the source's
-     * @param beside    runs requests in parallel with the caller's; a simulation runs them at once in the caller's thread
+     * @param beside    runs requests in parallel with the caller's; a simulation runs them in the caller's thread
      */
     public SealProtocol(
             ObjectStore objects,
@@ -166,7 +166,7 @@ public final class SealProtocol {
         Optional<Instant> time = request.cut().time();
         while (!candidates.isEmpty()) {
             Optional<String> name = time.isPresent()
-                    ? new CommitSummaries(objects, source.timeline()).newestUpTo(time.get(), candidates)
+                    ? collector.summaries(source.timeline()).newestUpTo(time.get(), candidates)
                     : Optional.of(candidates.getLast());
             if (name.isEmpty()) {
                 break;
@@ -248,7 +248,10 @@ public final class SealProtocol {
         // A later manifest proves that the first was published. The collector may have deleted it since.
         boolean publishes = names.stream().allMatch(name::equals);
         if (publishes) {
-            Future<?> summary = start(() -> new CommitSummaries(objects, child).put(name, summary(origin), List.of()));
+            Future<?> summary = start(() -> {
+                new CommitSummaries(objects, child).put(name, summary(origin), List.of());
+                return name;
+            });
             snapshots.publishFirst(first);
             Blocking.await(summary);
         }

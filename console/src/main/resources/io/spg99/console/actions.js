@@ -1,7 +1,7 @@
 // What can be done to a database, wherever it is shown.
 
 import { html, nothing } from 'lit-html';
-import { get, pathOf, post, put, remove } from './api.js';
+import { addressOf, get, pathOf, post, put, remove } from './api.js';
 import { PROFILES, profileText } from './profiles.js';
 import { holder, may } from './rights.js';
 import { ask, askByName, attempt, say } from './ui.js';
@@ -53,12 +53,18 @@ export function scale(database, profile) {
  * @param {Database} database
  * @param {() => void} then
  */
-export function askToDelete(database, then) {
+export async function askToDelete(database, then) {
   const connections = database.active_connections;
-  const hint = t('delete_database_hint', database);
+  const query = new URLSearchParams({ parent: database.name, limit: '1' });
+  const branches = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 }));
+  const hints = [
+    t('delete_database_hint', database),
+    connections > 0 && t('delete_connected', { count: connections }),
+    branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
+  ];
   askByName({
     title: t('delete_database', database),
-    hint: connections > 0 ? `${hint} ${t('delete_connected', { count: connections })}` : hint,
+    hint: hints.filter(Boolean).join(' '),
     name: database.name,
     work: async () => {
       await remove(`${pathOf(database)}?force=true`);
@@ -66,6 +72,11 @@ export function askToDelete(database, then) {
       then();
     },
   });
+}
+
+/** @param {Database} database */
+export function branch(database) {
+  return attempt(async () => (await import('./branching.js')).askToBranch(database));
 }
 
 /** Asks for a new database, of an old or a new tenant, and goes to it. */
@@ -94,7 +105,7 @@ export async function askToCreate() {
       }
       await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size') });
       say(t('created_database', { name }));
-      location.hash = `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}`;
+      location.hash = addressOf({ tenant, name });
     },
   });
 }

@@ -14,6 +14,18 @@ export class ApiError extends Error {
   }
 }
 
+const POLL_MS = 500;
+
+/** The header Date has whole seconds and arrives late, so a smaller difference of the clocks cannot be measured. */
+const MEASURABLE_SKEW_MS = 5000;
+
+let skew = 0;
+
+/** Returns the time by the server's clock, on which commit times and expiries are based. */
+export function serverTime() {
+  return Date.now() + skew;
+}
+
 /** @type {() => void} */
 let loggedOut = () => {};
 
@@ -44,6 +56,8 @@ async function send(method, path, body, headers, signal) {
     throw new ApiError(0, '');
   }
   if (response.ok) {
+    const difference = Date.parse(response.headers.get('Date') ?? '') - Date.now();
+    skew = Math.abs(difference) > MEASURABLE_SKEW_MS ? difference : 0;
     return response;
   }
   const error = await response.json().catch(() => ({}));
@@ -139,4 +153,27 @@ export async function runSql(path, body, signal) {
  */
 export function pathOf({ tenant, name }) {
   return `/v2/tenants/${encodeURIComponent(tenant)}/dbs/${encodeURIComponent(name)}`;
+}
+
+/**
+ * @param {{tenant: string, name: string}} database
+ * @returns {string} the address of its page
+ */
+export function addressOf({ tenant, name }) {
+  return `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}`;
+}
+
+/**
+ * Waits for the end of an operation that the API has accepted but not finished.
+ *
+ * @param {import('./types.js').Database} database as the API answered
+ * @param {(database: import('./types.js').Database) => boolean} isDone
+ */
+export async function settled(database, isDone) {
+  let latest = database;
+  while (!isDone(latest)) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    latest = await get(pathOf(database));
+  }
+  return latest;
 }

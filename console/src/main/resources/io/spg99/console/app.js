@@ -6,13 +6,11 @@ import { ActivityPage } from './activity.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from './databases.js';
 import { openFinder } from './finder.js';
-import { KeysPage } from './keys.js';
 import { LaterPage } from './later.js';
 import * as live from './live.js';
 import { loginView } from './login.js';
 import { loadProfiles } from './profiles.js';
 import { forgetSession, holder, setHolder } from './rights.js';
-import { TenantsPage } from './tenants.js';
 import { attempt, messagesView, onUpdate, update } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
 
@@ -52,9 +50,9 @@ function pageFor() {
   const [first, tenant, name, part] = path.split('/').map(decodeURIComponent);
   switch (first) {
     case 'tenants':
-      return new TenantsPage();
+      return new LaterPage(async () => new (await import('./tenants.js')).TenantsPage());
     case 'keys':
-      return new KeysPage();
+      return new LaterPage(async () => new (await import('./keys.js')).KeysPage());
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
     case 'page_reads':

@@ -49,13 +49,13 @@ connection = psycopg.connect("${libpq(access)}")`,
 };
 
 /**
- * @param {import('./types.js').Credentials} credentials
+ * @param {import('./types.js').DatabaseCredentials} credentials
  * @param {string} database
  * @param {boolean} verified
  * @returns {Access}
  */
 export function access(credentials, database, verified) {
-  const address = /@(.+):(\d+)\//.exec(credentials.dsn_template);
+  const address = /@(.+):(\d+)\//.exec(credentials.dsn);
   return {
     user: credentials.pg_user,
     password: credentials.pg_password,

@@ -2,25 +2,26 @@
 
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
-import { askToDelete, canStop, canWake, scale, stop, wake } from './actions.js';
-import { ApiError, get, getTagged, patch, pathOf } from './api.js';
+import { askToDelete, branch, canStop, canWake, scale, stop, wake } from './actions.js';
+import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { ago, count, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
-import { LaterPage, withDataStyle } from './later.js';
+import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
-import { LogsPage } from './logs.js';
+import { localText, parseExpiry } from './moments.js';
 import { PROFILES, profileSize, profileText } from './profiles.js';
-import { QueriesPage } from './queries.js';
 import { may } from './rights.js';
-import { attempt, copyButton, emptyView, failedView, loadingView, say, stateView, update } from './ui.js';
+import { ask, attempt, branchTagsView, copyButton, emptyView, failedView, loadingView, Refusal, say, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./types.js').Happening} Happening */
-/** @typedef {import('./types.js').Credentials} Credentials */
+/** @typedef {import('./types.js').DatabaseCredentials} Credentials */
 
 const REFRESH_MS = 5000;
+
+const RESTORING_MS = 1000;
 
 /** While nobody looks, or it sleeps and nothing has happened to it since the last time. */
 const CALM_MS = 30_000;
@@ -28,17 +29,21 @@ const CALM_MS = 30_000;
 /**
  * What a database has beside its overview: pages within this one, by the last part of the address. A tab's text is the word of the same name.
  *
- * @type {Record<string, (tenant: string, name: string, query: URLSearchParams) => import('./types.js').Page>}
+ * @type {Record<string, (host: import('./types.js').Host, query: URLSearchParams) => import('./types.js').Page>}
  */
 const PARTS = {
-  tables: (tenant, name, query) => asOwner(import('./tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
-  sql: (tenant, name) => asOwner(import('./sql.js'), ({ sqlPageOf }) => sqlPageOf(tenant, name)),
-  roles: (tenant, name) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
-  extensions: (tenant, name) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
-  metrics: (tenant, name) => new LaterPage(async () => new (await import('./metrics.js')).MetricsPart(tenant, name)),
-  queries: (tenant, name) => new QueriesPage(tenant, name),
-  logs: (tenant, name) => new LogsPage(tenant, name),
+  tables: ({ tenant, name }, query) => asOwner(import('./tables.js'), ({ TablesPage }) => new TablesPage(tenant, name, query)),
+  sql: (host) => asOwner(import('./sql.js'), ({ sqlPageOf }) => sqlPageOf(host)),
+  history: (host, query) => new LaterPage(async () => new (await withStyle('history.css', import('./history-tab.js'))).HistoryPage(host, query)),
+  roles: ({ tenant, name }) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
+  extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
+  metrics: ({ tenant, name }) => new LaterPage(async () => new (await import('./metrics.js')).MetricsPart(tenant, name)),
+  queries: ({ tenant, name }) => new LaterPage(async () => new (await import('./queries.js')).QueriesPage(tenant, name)),
+  logs: ({ tenant, name }) => new LaterPage(async () => new (await import('./logs.js')).LogsPage(tenant, name)),
 };
+
+/** These tabs read the database's contents once, so they are opened again after a restore. */
+const SHOW_CONTENTS = ['tables', 'roles', 'extensions'];
 
 /**
  * A tab that runs SQL as the database's owner, which only a key that may see the owner's password can do.
@@ -50,7 +55,7 @@ const PARTS = {
  */
 function asOwner(module, create) {
   return may('can_create_db')
-    ? new LaterPage(async () => create(await withDataStyle(module)))
+    ? new LaterPage(async () => create(await withStyle('data.css', module)))
     : { open() {}, close() {}, view: () => html`<section class="card"><p>${t('no_sql')}</p></section>` };
 }
 
@@ -62,6 +67,18 @@ const RECENT = 12;
 
 /** The way from one profile to another, in order. */
 const PHASES = ['PREPARING', 'FREEZING', 'DRAINING', 'STOPPING_OLD', 'STARTING_NEW', 'SWITCHING', 'COOLDOWN'];
+
+/** Returns a field of the settings' form as the API takes it. @param {FormData} form @param {string} name */
+function settingOf(form, name) {
+  if (name !== 'expires_at') {
+    return name === 'autoscale' ? form.has(name) : form.get(name);
+  }
+  const expiry = parseExpiry(String(form.get(name)), serverTime());
+  if (expiry === undefined) {
+    throw new Refusal(t('expiry_unreadable'));
+  }
+  return expiry?.at ?? null;
+}
 
 export class DatabasePage {
   /**
@@ -75,7 +92,7 @@ export class DatabasePage {
     this.tenant = tenant;
     this.name = name;
     this.partName = Object.hasOwn(PARTS, part) ? part : '';
-    this.part = this.partName ? PARTS[part](tenant, name, query) : undefined;
+    this.part = this.partName ? PARTS[part](this, query) : undefined;
     const known = last?.database.tenant === tenant && last.database.name === name ? last : undefined;
     /** @type {Database | undefined} */
     this.database = known?.database;
@@ -87,6 +104,11 @@ export class DatabasePage {
     this.recent = [];
     /** @type {Credentials | undefined} */
     this.credentials = undefined;
+    /** Of a branch, once its module is loaded. @type {import('./origin.js').Origin | undefined} */
+    this.origin = undefined;
+    /** The text of the expiry's field, while it has changes that are not saved. */
+    this.expiry = '';
+    this.asked = 0;
     this.client = 'psql';
     this.verified = false;
     this.shown = false;
@@ -106,14 +128,8 @@ export class DatabasePage {
     if (!this.part) {
       this.loadRecent();
     }
-    if (!this.part && may('can_create_db')) {
-      get(`/v2/tenants/${encodeURIComponent(this.tenant)}/credentials`)
-        .then((found) => {
-          this.credentials = found;
-          update();
-        })
-        .catch(() => {}); // the page says that there is no such database
-    }
+    this.loadCredentials();
+    this.loadOrigin();
     this.unfollow = live.follow((event) => this.onEvent(event));
   }
 
@@ -146,13 +162,20 @@ export class DatabasePage {
     }
     update();
     this.load();
+    if (event.operation?.startsWith('rotate')) {
+      this.loadCredentials();
+    }
   }
 
   async load() {
     clearTimeout(this.soon);
+    const mine = ++this.asked;
     try {
       const { value, tag } = await getTagged(this.path);
-      this.database = value;
+      if (mine !== this.asked && this.database) {
+        return;
+      }
+      this.show(value);
       if (!this.edited) {
         this.tag = tag;
       }
@@ -165,7 +188,41 @@ export class DatabasePage {
       clearTimeout(this.soon);
       const calm = document.hidden || (this.database?.state === 'stopped' && !this.happened);
       this.happened = false;
-      this.soon = setTimeout(() => this.load(), calm ? CALM_MS : REFRESH_MS);
+      this.soon = setTimeout(() => this.load(), this.database?.restoring ? RESTORING_MS : calm ? CALM_MS : REFRESH_MS);
+      update();
+    }
+  }
+
+  /** @param {Database} database */
+  show(database) {
+    const isReplaced = !!this.database && this.database.timeline_id !== database.timeline_id;
+    this.database = database;
+    if (!this.isOpen) {
+      return;
+    }
+    if (isReplaced && SHOW_CONTENTS.includes(this.partName)) {
+      this.part?.close();
+      this.part = PARTS[this.partName](this, new URLSearchParams(location.hash.split('?')[1]));
+      this.part.open();
+    }
+    this.part?.refresh?.();
+    this.loadOrigin();
+  }
+
+  async loadCredentials() {
+    if (!this.part && may('can_create_db')) {
+      // After a failure, the page says that there is no such database.
+      this.credentials = await get(`${this.path}/credentials`).catch(() => undefined);
+      update();
+    }
+  }
+
+  /** A failure needs no message: the next load tries again, and each action looks for the parent itself. */
+  async loadOrigin() {
+    const module = this.database?.parent && (await import('./origin.js').catch(() => undefined));
+    if (module && this.database && !this.origin) {
+      this.origin = new module.Origin(this);
+      this.origin.findParent(this.database).catch(() => {});
       update();
     }
   }
@@ -188,8 +245,9 @@ export class DatabasePage {
     }
     const database = this.database;
     return html`<header class="title">
-        <h1><a href="#/databases?search=${encodeURIComponent(`${this.tenant}/`)}">${this.tenant}</a> / ${database.name}</h1>
+        <h1><a href="#/databases?search=${encodeURIComponent(`${this.tenant}/`)}">${this.tenant}</a> / ${database.name} ${database.parent ? nothing : branchTagsView(database)}</h1>
         <div class="actions">
+          ${may('can_create_db') ? html`<button class="quiet" @click=${() => branch(database)}>${t('create_branch')}</button>` : nothing}
           ${canWake(database) ? html`<button class="primary" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
           ${canStop(database) ? html`<button class="quiet" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}
           ${may('can_delete')
@@ -197,6 +255,8 @@ export class DatabasePage {
             : nothing}
         </div>
       </header>
+      ${database.parent ? this.origin?.view(database) : nothing}
+      ${database.restoring ? html`<p class="card restoring" role="status">${t('restoring_now')}</p>` : nothing}
       ${this.tabsView(database)} ${this.part ? this.part.view() : this.overview(database)}`;
   }
 
@@ -206,7 +266,7 @@ export class DatabasePage {
     if (names.length === 0) {
       return nothing;
     }
-    const here = `#/databases/${encodeURIComponent(this.tenant)}/${encodeURIComponent(this.name)}`;
+    const here = addressOf(database);
     return html`<div class="tabs" role="navigation" aria-label=${database.name}>
       ${['', ...names].map(
         (name) =>
@@ -299,7 +359,27 @@ export class DatabasePage {
         <button class="quiet small" @click=${set({ shown: !this.shown })}>${t(this.shown ? 'hide_password' : 'show_password')}</button>
       </div>
       ${this.verified ? html`<p class="hint">${t('verify_hint')} <a href="/v2/ca.crt" download=${CA_FILE}>${t('download_ca')}</a></p>` : nothing}
+      ${database.parent
+        ? html`<div class="row">
+            <span class="hint">${t('branch_password')}</span>
+            <button class="quiet small" @click=${() => this.askToRotate(database)}>${t('rotate')}</button>
+          </div>`
+        : nothing}
     </section>`;
+  }
+
+  /** @param {Database} database a branch */
+  askToRotate(database) {
+    ask({
+      title: t('rotate_question', database),
+      action: t('rotate'),
+      dangerous: true,
+      view: () => html`<p>${t('rotate_hint')}</p>`,
+      work: async () => {
+        this.credentials = await post(`${this.path}/credentials/rotate`);
+        say(t('rotated', database));
+      },
+    });
   }
 
   /** @param {Database} database */
@@ -311,9 +391,12 @@ export class DatabasePage {
         ${PROFILES.map((profile) => html`<option value=${profile} ?selected=${profile === value}>${profileText(profile)}</option>`)}
       </select>`;
     const onInput = (/** @type {Event} */ event) => {
-      this.touched.add(/** @type {HTMLInputElement} */ (event.target).name);
+      const { name, value } = /** @type {HTMLInputElement} */ (event.target);
+      this.touched.add(name);
+      this.expiry = name === 'expires_at' ? value : this.expiry;
       update();
     };
+    const expiry = this.touched.has('expires_at') ? parseExpiry(this.expiry, serverTime())?.at : database.expires_at;
     return html`<section class="card">
       <h2>${t('settings')}</h2>
       <form class="settings" @input=${onInput} @submit=${(/** @type {SubmitEvent} */ event) => this.save(event)}>
@@ -335,6 +418,17 @@ export class DatabasePage {
             ${['transaction', 'session'].map((mode) => html`<option value=${mode} ?selected=${mode === database.pool_mode}>${t(mode)}</option>`)}</select
           ><small>${t('pool_mode_hint')}</small></label
         >
+        <label
+          >${t('history_retention')}<input name="history_retention" required autocomplete="off" ?disabled=${fixed} .defaultValue=${database.history_retention} /><small
+            >${t('history_retention_hint')}</small
+          ></label
+        >
+        <label
+          >${t('expires_at')}<input name="expires_at" autocomplete="off" maxlength="80" placeholder=${t('never')} ?disabled=${fixed}
+            .defaultValue=${database.expires_at ? localText(Date.parse(database.expires_at)) : ''} /><small
+            >${expiry ? html`<span class="problem">${t('expires_at_is', { moment: moment(expiry) })}</span>` : nothing} ${t('expires_at_hint')}</small
+          ></label
+        >
         ${fixed ? nothing : html`<footer><button class="primary" ?disabled=${!this.edited}>${t('save')}</button></footer>`}
       </form>
     </section>`;
@@ -349,15 +443,14 @@ export class DatabasePage {
     event.preventDefault();
     const form = /** @type {HTMLFormElement} */ (event.target);
     const data = new FormData(form);
-    const settings = Object.fromEntries(
-      [...this.touched].map((name) => [name, name === 'autoscale' ? data.has(name) : data.get(name)]),
-    );
     return attempt(async () => {
+      const settings = Object.fromEntries([...this.touched].map((name) => [name, settingOf(data, name)]));
       try {
         const { value, tag } = await patch(this.path, settings, this.tag);
-        this.database = value;
+        this.show(value);
         this.tag = tag;
         this.forget();
+        form.reset();
         say(t('saved'));
       } catch (error) {
         if (!(error instanceof ApiError && error.status === 412)) {

@@ -2,13 +2,14 @@
 
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { askToCreate, askToDelete, canStop, canWake, scale, stop, wake } from './actions.js';
-import { get } from './api.js';
+import { askToCreate, askToDelete, branch, canStop, canWake, scale, stop, wake } from './actions.js';
+import { addressOf, get } from './api.js';
 import { ago, count, moment, size } from './format.js';
+import { nested } from './lineage.js';
 import * as live from './live.js';
 import { PROFILES, profileText } from './profiles.js';
 import { may } from './rights.js';
-import { emptyView, failedView, loadingView, stateView, update } from './ui.js';
+import { branchTagsView, depthClass, emptyView, failedView, loadingView, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -160,6 +161,9 @@ export class DatabasesPage {
         may('can_create_db') ? html`<button class="primary" @click=${askToCreate}>${t('create_database')}</button>` : nothing,
       );
     }
+    const rows = this.sort === COLUMNS[0].sort ? nested(found.items) : found.items.map((database) => ({ database, depth: 0 }));
+    // Only a list of all databases shows that a parent is deleted.
+    const isGone = (/** @type {string | null} */ id) => !filtered && found.total === found.items.length && !found.items.some((one) => one.id === id);
     return html`${this.toolsView(found)}
       ${found.total === 0
         ? emptyView(t('no_match'), html`<button class="quiet" @click=${() => this.look({ text: '', state: '' })}>${t('clear_filters')}</button>`)
@@ -171,7 +175,7 @@ export class DatabasesPage {
                 </tr>
               </thead>
               <tbody>
-                ${repeat(found.items, ({ id }) => id, (database) => this.rowView(database))}
+                ${repeat(rows, ({ database }) => database.id, ({ database, depth }) => this.rowView(database, depth, isGone))}
               </tbody>
             </table>
             ${this.pagesView(found)}`}`;
@@ -216,12 +220,19 @@ export class DatabasesPage {
     </th>`;
   }
 
-  /** @param {Database} database */
-  rowView(database) {
-    const { tenant, name } = database;
+  /**
+   * @param {Database} database
+   * @param {number} depth how many of its ancestors stand above it
+   * @param {(id: string | null) => boolean} isGone
+   */
+  rowView(database, depth, isGone) {
+    const { tenant, name, parent, parent_id } = database;
     return html`<tr>
       <td class="name">
-        <a href="#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}"><span>${tenant} / </span>${name}</a>
+        <div class=${depthClass(depth)}>
+          <a href=${addressOf(database)}><span>${tenant} / </span>${name}</a>
+          ${parent ? html`<small>${t(isGone(parent_id) ? 'branch_of_deleted' : 'branch_of', database)}</small>` : nothing} ${branchTagsView(database)}
+        </div>
       </td>
       <td>${stateView(database.state)}</td>
       <td>
@@ -233,7 +244,7 @@ export class DatabasesPage {
       <td class="actions">
         ${canWake(database) ? html`<button class="quiet small" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
         ${canStop(database) ? html`<button class="quiet small" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}
-        ${may('can_scale') || may('can_delete') ? this.menuView(database) : nothing}
+        ${['can_create_db', 'can_scale', 'can_delete'].some(may) ? this.menuView(database) : nothing}
       </td>
     </tr>`;
   }
@@ -260,6 +271,7 @@ export class DatabasesPage {
       <button class="quiet small" aria-haspopup="true" aria-expanded=${open} aria-label=${t('more', database)} @click=${toggle}>⋯</button>
       ${open
         ? html`<span class="items">
+            ${may('can_create_db') ? html`<button @click=${then(() => branch(database))}>${t('create_branch')}</button>` : nothing}
             ${may('can_scale')
               ? PROFILES.filter((profile) => profile !== database.target_profile).map(
                   (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile: profileText(profile) })}</button>`,

@@ -1,7 +1,7 @@
 // Ctrl-K: goes to a database or page by a part of its name.
 
 import { html, render } from 'lit-html';
-import { get } from './api.js';
+import { addressOf, get } from './api.js';
 import { stateView } from './ui.js';
 import { t } from './words.js';
 
@@ -28,9 +28,9 @@ export function openFinder() {
     const mine = ++asked;
     const found = await get(`/v2/dbs?sort=tenant&limit=${SHOWN}&search=${encodeURIComponent(text)}`).catch(() => ({ items: [] }));
     if (mine === asked) {
-      const databases = found.items.map((/** @type {Database} */ { tenant, name, state }) => ({
-        text: `${tenant} / ${name}`,
-        href: `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}`,
+      const databases = found.items.map((/** @type {Database} */ { tenant, name, state, parent }) => ({
+        text: `${tenant} / ${name}${parent ? ` (${t('branch_of', { parent })})` : ''}`,
+        href: addressOf({ tenant, name }),
         state,
       }));
       places = [...databases, ...pages(text)];

@@ -1,5 +1,6 @@
 // Numbers and times as people read them, in their language.
 
+import { serverTime } from './api.js';
 import { language, t } from './words.js';
 
 /** @type {[Intl.RelativeTimeFormatUnit, number][]} */
@@ -19,14 +20,16 @@ export function ago(time) {
   if (!time) {
     return t('not_yet');
   }
-  const seconds = (Date.parse(time) - Date.now()) / 1000;
+  const seconds = (Date.parse(time) - serverTime()) / 1000;
   const words = new Intl.RelativeTimeFormat(language, { numeric: 'auto' });
   for (const [unit, size] of UNITS) {
     if (Math.abs(seconds) >= size) {
-      return words.format(Math.trunc(seconds / size), unit);
+      // An expiry that was just set to 7 days must not be shown as 6 days.
+      return words.format(seconds > 0 ? Math.round(seconds / size) : Math.trunc(seconds / size), unit);
     }
   }
-  return words.format(Math.min(0, Math.trunc(seconds)), 'second');
+  // A time that is a few seconds ahead comes from a difference of the clocks.
+  return words.format(seconds > 5 ? Math.trunc(seconds) : Math.min(0, Math.trunc(seconds)), 'second');
 }
 
 /**

@@ -11,6 +11,11 @@ import { hasText, t } from './words.js';
 /** The texts for values of settings. @type {Record<string, string>} */
 const VALUES = { true: 'on', false: 'off' };
 
+/** What an operation is called if it copies another database. @type {Record<string, string>} */
+const FROM_ANOTHER = { createDatabase: 'createBranch', restoreDatabase: 'resetDatabase' };
+
+const TIME = /^\d{4}-\d\d-\d\dT/;
+
 /**
  * @param {Happening} event
  * @param {boolean} named whether to say which database it was
@@ -25,20 +30,27 @@ export function happeningView(event, named) {
 /** @param {Happening} event @param {boolean} named */
 function operationView(event, named) {
   const about = named ? [event.tenant, event.name].filter(Boolean).join(' / ') : event.name;
-  return html`<b>${event.by}</b> ${t(`o_${event.operation}`)} <b>${about}</b>
-    <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)}`;
+  const source = typeof event.from === 'object' ? event.from : undefined;
+  const operation = (source && source.database !== event.name && FROM_ANOTHER[event.operation ?? '']) || event.operation;
+  return html`<b>${event.by}</b> ${t(`o_${operation}`)} <b>${about}</b>
+    <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)} ${source ? sourceView(source) : nothing}`;
+}
+
+/** @param {import('./types.js').Source} source */
+function sourceView({ database, at, at_lsn }) {
+  return html`<span class="change">${t('from_moment', { database, moment: at ? moment(at) : `LSN ${at_lsn}` })}</span>`;
 }
 
 /** @param {{setting: string, from: string, to: string}} change */
 function settingView({ setting, from, to }) {
   /** @param {string} value */
-  const text = (value) => (PROFILES.includes(value) ? profileText(value) : t(VALUES[value] ?? value));
+  const text = (value) => (PROFILES.includes(value) ? profileText(value) : TIME.test(value) ? moment(value) : t(VALUES[value] ?? value));
   return html`<span class="change">${t(setting)}: ${text(from)} → <b>${text(to)}</b></span>`;
 }
 
 /** The server's reason is English, so the kind of the change says in the user's language what happened. @param {Happening} event */
 function reasonView({ from, to, reason = '' }) {
-  const cause = /\b(idle|autoscaler)\b/i.exec(reason)?.[1].toLowerCase();
+  const cause = /\b(idle\b|autoscaler\b|restor|expir)/i.exec(reason)?.[1].toLowerCase();
   const word = [`why_${to}_${cause}`, `why_${from}_${to}`, `why_${to}`].find(hasText);
   return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${reason}</small></span>`;
 }

@@ -4,8 +4,8 @@ import { failedView, loadingView, update } from './ui.js';
 
 /** @typedef {import('./types.js').Page} Page */
 
-/** @type {Promise<unknown> | undefined} */
-let dataStyle;
+/** The style sheets that were requested, by name. @type {Map<string, Promise<unknown>>} */
+const styles = new Map();
 
 /**
  * @param {string} name of an element
@@ -22,14 +22,17 @@ export function load(name, properties) {
 }
 
 /**
- * Waits for a module that shows a database's contents, and for the style sheet that those modules share.
+ * Waits for a module and its style sheet.
  *
  * @template T
+ * @param {string} style
  * @param {Promise<T>} module
  */
-export async function withDataStyle(module) {
-  dataStyle ??= load('link', { rel: 'stylesheet', href: '/console/data.css' }).catch(() => (dataStyle = undefined));
-  return (await Promise.all([module, dataStyle]))[0];
+export async function withStyle(style, module) {
+  if (!styles.has(style)) {
+    styles.set(style, load('link', { rel: 'stylesheet', href: `/console/${style}` }).catch(() => styles.delete(style)));
+  }
+  return (await Promise.all([module, styles.get(style)]))[0];
 }
 
 /** @implements {Page} */
@@ -66,6 +69,10 @@ export class LaterPage {
 
   search() {
     this.page?.search?.();
+  }
+
+  refresh() {
+    this.page?.refresh?.();
   }
 
   view() {

@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, pathOf, post } from './api.js';
 import { ago, count, milliseconds, moment } from './format.js';
-import { withDataStyle } from './later.js';
+import { withStyle } from './later.js';
 import { may } from './rights.js';
 import { attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
@@ -76,7 +76,7 @@ export class QueriesPage {
 
   /** @param {string} text of a statement */
   planButton(text) {
-    const show = () => attempt(async () => (await withDataStyle(import('./explain.js'))).showPlan(this.database, text));
+    const show = () => attempt(async () => (await withStyle('data.css', import('./explain.js'))).showPlan(this.database, text));
     return may('can_create_db') && HAS_PLAN.test(text)
       ? html`<button class="quiet small" title=${t('plan_hint')} @click=${show}>${t('plan')}</button>`
       : nothing;

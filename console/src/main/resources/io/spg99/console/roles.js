@@ -55,7 +55,6 @@ export class RolesPage {
    */
   constructor(tenant, name) {
     this.path = pathOf({ tenant, name });
-    this.tenant = tenant;
     this.name = name;
     /** @type {{roles: Role[], owner: import('./connect.js').Access} | undefined} */
     this.found = undefined;
@@ -67,7 +66,7 @@ export class RolesPage {
     try {
       const [[roles], credentials] = await Promise.all([
         readCatalog(this.path, [{ query: ROLES }]),
-        get(`/v2/tenants/${encodeURIComponent(this.tenant)}/credentials`),
+        get(`${this.path}/credentials`),
       ]);
       this.found = { roles, owner: access(credentials, this.name, false) };
       this.problem = undefined;

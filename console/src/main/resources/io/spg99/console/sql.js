@@ -41,13 +41,13 @@ const KEPT_PAGES = 5;
 /**
  * The page as it was left, with its results and what still runs.
  *
- * @param {string} tenant
- * @param {string} name
+ * @param {import('./types.js').Host} host
  */
-export function sqlPageOf(tenant, name) {
-  const key = `${tenant}/${name}`;
+export function sqlPageOf(host) {
+  const key = `${host.tenant}/${host.name}`;
   const found = keptPages.get(key);
-  const page = found instanceof SqlPage ? found : new SqlPage(tenant, name);
+  const page = found instanceof SqlPage ? found : new SqlPage(host);
+  page.host = host;
   keptPages.delete(key);
   keptPages.set(key, page);
   if (keptPages.size > KEPT_PAGES) {
@@ -58,11 +58,12 @@ export function sqlPageOf(tenant, name) {
 }
 
 class SqlPage {
-  /**
-   * @param {string} tenant
-   * @param {string} name
-   */
-  constructor(tenant, name) {
+  /** @param {import('./types.js').Host} host */
+  constructor(host) {
+    const { tenant, name } = host;
+    this.host = host;
+    /** The timeline on which the last run began. A restore gives the database another one. @type {string | undefined} */
+    this.timeline = undefined;
     this.path = `${pathOf({ tenant, name })}/sql`;
     this.editor = new Editor(`${tenant}/${name}`, { run: () => this.run(), explain: () => this.explain() });
     this.queries = new KeptQueries(`${tenant}/${name}`);
@@ -96,6 +97,7 @@ class SqlPage {
 
   run() {
     const { text, start } = this.editor.chosen();
+    const wasRestored = this.isOutdated();
     return this.ask(async (signal) => {
       /** @type {SqlAnswer} */
       const answer = await runSql(this.path, { script: text, max_rows: MAX_ROWS, read_only: this.readOnly }, signal);
@@ -103,7 +105,7 @@ class SqlPage {
       if (answer.error) {
         this.editor.markError(text, start, answer.error);
       }
-      if (!this.editor.knowsSchema() || CHANGES_SCHEMA.test(text)) {
+      if (wasRestored || !this.editor.knowsSchema() || CHANGES_SCHEMA.test(text)) {
         this.loadSchema();
       }
       return !answer.error;
@@ -135,6 +137,7 @@ class SqlPage {
     this.running = controller;
     this.queries.remember(this.editor.chosen().text.trim());
     this.begun = Date.now();
+    this.timeline = this.host.database?.timeline_id;
     this.answer = this.plan = this.problem = this.export.problem = undefined;
     this.summary = t('sql_running');
     this.editor.clearError();
@@ -151,6 +154,10 @@ class SqlPage {
     }
     this.running = undefined;
     update();
+  }
+
+  isOutdated() {
+    return !!this.timeline && this.timeline !== this.host.database?.timeline_id;
   }
 
   isOutcomeUnknown() {
@@ -185,9 +192,17 @@ class SqlPage {
         </div>
         <p class="hint" role="status">${this.summary}</p>
       </div>
-      ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing} ${this.plan ? planView(this.plan) : nothing}
-      ${this.answer ? this.answerView(this.answer) : html`<p class="hint">${t('sql_hint')}</p>`}
+      ${this.export.problemView()} ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
+      ${this.outputView()}
     </section>`;
+  }
+
+  outputView() {
+    // An error stays, because the restore may be its cause.
+    if (this.isOutdated() && (this.plan || this.answer?.results.length)) {
+      return html`<p class="hint">${t('sql_outdated')}</p>${this.answer?.error ? this.errorView(this.answer.error) : nothing}`;
+    }
+    return html`${this.plan ? planView(this.plan) : nothing} ${this.answer ? this.answerView(this.answer) : html`<p class="hint">${t('sql_hint')}</p>`}`;
   }
 
   /** @param {SqlAnswer} answer */

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
-import { pathOf } from './api.js';
+import { addressOf, pathOf } from './api.js';
 import { describeTable, listTables, MAX_LISTED } from './catalog.js';
 import { count, size } from './format.js';
 import { Rows } from './rows.js';
@@ -24,7 +24,7 @@ export class TablesPage {
    */
   constructor(tenant, name, query) {
     this.path = pathOf({ tenant, name });
-    this.address = `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}/tables`;
+    this.address = `${addressOf({ tenant, name })}/tables`;
     /** @type {Awaited<ReturnType<typeof listTables>> | undefined} */
     this.list = undefined;
     /** @type {unknown} */

@@ -29,13 +29,50 @@
  * @property {number | null} storage_bytes
  * @property {string | null} wal_lsn
  * @property {string | null} snapshot_lsn
+ * @property {string | null} parent the name that a branch's parent had; it may be deleted
+ * @property {string | null} parent_id
+ * @property {string | null} branched_at
+ * @property {string | null} branched_lsn
+ * @property {string} history_retention
+ * @property {string | null} expires_at
+ * @property {string | null} archived_at
+ * @property {string | null} archived_lsn
+ * @property {number | null} history_bytes the part of storage_bytes that only the history needs
+ * @property {boolean} restoring
  */
+
+/**
+ * @typedef {object} History
+ * @property {string} earliest
+ * @property {string} earliest_lsn
+ * @property {string} latest
+ * @property {Restore[]} restores newest first
+ * @property {Commit[]} notable_commits newest first
+ * @property {boolean} more_commits
+ */
+
+/**
+ * @typedef {object} Restore
+ * @property {'restore' | 'reset' | 'recovery'} kind
+ * @property {string} at
+ * @property {string} database whose history it used
+ * @property {string | null} to_time
+ * @property {string} to_lsn
+ * @property {string | null} undo_lsn
+ * @property {string[]} prepared_transactions
+ */
+
+/** @typedef {{at: string, before_lsn: string, role: string, changes: Change[], omitted_changes: number}} Commit */
+
+/** @typedef {{kind: string, object_type: string, name: string, rows: number | null}} Change */
 
 /** @typedef {{items: Database[], total: number, states: Record<string, number>}} DatabasePage */
 
 /** @typedef {{id: string, name: string, pg_user: string, state: string, created_at: string}} Tenant */
 
 /** @typedef {{pg_user: string, pg_password: string, dsn_template: string}} Credentials */
+
+/** @typedef {{pg_user: string, pg_password: string, dsn: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
 
 /**
  * @typedef {object} Key
@@ -50,6 +87,8 @@
  * @property {string} [secret]
  */
 
+/** @typedef {{database: string, at: string | null, at_lsn: string | null}} Source */
+
 /**
  * @typedef {object} Happening
  * @property {number} [id]
@@ -58,7 +97,7 @@
  * @property {string | null} [tenant]
  * @property {string | null} [name]
  * @property {string} [database_id]
- * @property {string} [from]
+ * @property {string | Source} [from] the earlier state; of an operation, what a branch or a restore was made from
  * @property {string} [to]
  * @property {string} [reason]
  * @property {string} [operation]
@@ -140,6 +179,7 @@
  * @property {string | null} [deleted_at]
  * @property {number} cu_hours
  * @property {number} storage_bytes
+ * @property {number} history_bytes the part of storage_bytes that only the history needs
  * @property {number} egress_bytes
  */
 
@@ -221,6 +261,17 @@
  * @property {() => void} close
  * @property {() => unknown} view  its template, as it is now
  * @property {() => void} [search]  puts the cursor where one searches
+ * @property {() => void} [refresh]  a tab is told that its database was loaded again
+ */
+
+/**
+ * The page of a database, as its tabs see it.
+ *
+ * @typedef {object} Host
+ * @property {string} tenant
+ * @property {string} name
+ * @property {Database | undefined} database
+ * @property {() => Promise<void>} load
  */
 
 export {};

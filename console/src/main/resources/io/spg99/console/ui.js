@@ -2,6 +2,8 @@
 
 import { html, nothing, render } from 'lit-html';
 import { ApiError } from './api.js';
+import { ago, moment } from './format.js';
+import { isPreview } from './lineage.js';
 import { hasText, t } from './words.js';
 
 const MESSAGE_MS = 6000;
@@ -100,12 +102,13 @@ export function messagesView() {
  * @param {string} parts.title
  * @param {() => unknown} parts.view
  * @param {string} [parts.action] text of the button that sends the form; without one there is only a way out
+ * @param {() => string} [parts.dismiss] gives the text of the button that closes the dialog
  * @param {boolean} [parts.dangerous]
  * @param {boolean} [parts.wide]
  * @param {(form: FormData, closed: AbortSignal) => Promise<void>} [parts.work]
  * @returns {() => void} draws it again; input in its form does that too
  */
-export function ask({ title, view, action, dangerous = false, wide = false, work }) {
+export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' : 'done'), dangerous = false, wide = false, work }) {
   const dialog = document.createElement('dialog');
   const id = `dialog-${++dialogs}`;
   dialog.setAttribute('aria-labelledby', id);
@@ -146,7 +149,7 @@ export function ask({ title, view, action, dangerous = false, wide = false, work
         <footer>
           <small role="status">${busy ? t('sql_running') : nothing}</small>
           <button type="button" class=${action ? 'quiet' : 'primary'} @click=${() => dialog.close()}>
-            ${action ? t('cancel') : t('done')}
+            ${dismiss()}
           </button>
           ${action
             ? html`<button type="submit" class=${dangerous ? 'danger' : 'primary'} ?disabled=${busy}>${action}</button>`
@@ -204,6 +207,18 @@ export function copyButton(text) {
 /** @param {string} state of a database */
 export function stateView(state) {
   return html`<span class="state ${state}" title=${state}><i aria-hidden="true"></i>${t(`s_${state}`)}</span>`;
+}
+
+/** Marks a preview, and a database that will be deleted. @param {import('./types.js').Database} database */
+export function branchTagsView(database) {
+  const expiry = database.expires_at;
+  return html`${isPreview(database) ? html`<small class="tag temporary">${t('preview')}</small>` : nothing}
+  ${expiry ? html`<small class="tag" title=${moment(expiry)}>${t('expires_in', { when: ago(expiry) })}</small>` : nothing}`;
+}
+
+/** Indents a row of a tree. Deeper rows would leave no room for their names. @param {number} depth */
+export function depthClass(depth) {
+  return depth > 0 ? `nested depth-${Math.min(depth, 5)}` : '';
 }
 
 /**

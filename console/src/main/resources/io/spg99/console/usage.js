@@ -179,7 +179,7 @@ function listView(title, rows) {
             html`<tr>
               <td class="name">${nameView(row)}</td>
               <td>${hours(row.cu_hours)}</td>
-              <td>${size(row.storage_bytes)}</td>
+              <td>${size(row.storage_bytes)} ${row.history_bytes ? html`<small>${t('u_history', { size: size(row.history_bytes) })}</small>` : nothing}</td>
               <td>${size(row.egress_bytes)}</td>
             </tr>`,
         )}

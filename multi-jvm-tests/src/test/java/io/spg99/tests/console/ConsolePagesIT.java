@@ -341,6 +341,63 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenAWrongDelete_whenPreviewedRestoredAndUndone_thenEachTabShowsTheDataOfItsMoment() {
+        dev.api().post("/v2/tenants/demo/dbs", "{\"name\":\"shop\"}");
+        DataTabs shop = new DataTabs(browser, dev.api(), "shop");
+        String countRows = "SELECT count(*) || ' sales' FROM " + NASTY_NAME;
+        shop.sql("CREATE TABLE " + NASTY_NAME + " AS SELECT generate_series(1, 5000) AS id");
+        shop.sql("DELETE FROM " + NASTY_NAME);
+        shop.open("sql");
+        shop.type(countRows);
+        browser.click(".sql button:enabled", "Run");
+        browser.see(".sql td", "0 sales");
+
+        browser.click(".tabs a", "History");
+        browser.write("input[name=at]", "2001-02-03 07:05 +03");
+        browser.see("#chosen", "2001-02-03 04:05:00 UTC");
+        browser.see("#chosen .problem", "outside the history");
+        browser.see(".commits li", "deleted 5,000 rows from public.\"<img src=x");
+        browser.click(".commits button", "Just before this");
+        browser.see("#chosen", "deleted 5,000 rows");
+        browser.see(".mark.commit[aria-pressed=true]", "");
+        check();
+
+        browser.click(".chooser button:enabled", "Preview this moment");
+        browser.see(".origin.preview", "temporary copy of shop");
+        browser.see(".pages", "1–50");
+        check();
+        browser.click(".origin button", "Restore shop to this moment");
+        browser.see("dialog", "You can undo this");
+        browser.see("dialog .target", "UTC");
+        browser.click("dialog button[type=submit]", "Restore");
+        browser.see(".restores li", "Restored to");
+        assertEquals("5000 sales", shop.sql(countRows));
+        browser.click(".tabs a", "SQL");
+        browser.see(".sql .hint", "The last results are hidden");
+        assertFalse(browser.shows(".sql td", "0 sales"));
+
+        browser.click(".tabs a", "History");
+        browser.click(".restores button", "Undo");
+        shop.submit();
+        assertEquals("0 sales", shop.sql(countRows));
+
+        browser.click(".title button", "Create branch");
+        browser.write("dialog input[name=name]", "trial");
+        browser.click("dialog button[type=submit]", "Create");
+        browser.see("dialog pre", "/trial");
+        browser.click("dialog button", "Open the branch");
+        browser.see(".origin", "branch of shop");
+        browser.click("button", "Show password");
+        browser.see("button", "Hide password");
+        assertFalse(browser.text(".connect pre").contains(dev.password()), "a branch has its own password");
+        List<String> complaints = browser.complaints();
+        // A request for the preview can be under way when it is discarded.
+        complaints.removeIf(complaint -> complaint.contains("/dbs/shop_preview_"));
+        assertEquals(List.of(), complaints);
+        tabs.open("");
+    }
+
+    @Test
     void givenRussian_whenTheApiRefusesSomething_thenTheKindIsRussianAndTheServersTextFollows() {
         page("#/databases/demo/app");
         browser.see("select[name=size]", "L2 (1 CPU, 1 GiB)");

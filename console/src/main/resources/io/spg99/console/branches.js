@@ -1,0 +1,124 @@
+// The tree of branches in the tab History.
+
+import { html, nothing } from 'lit-html';
+import { addressOf, get } from './api.js';
+import { count, moment } from './format.js';
+import { familyOf, shortened } from './lineage.js';
+import * as live from './live.js';
+import { branchTagsView, depthClass, stateView, update, valueOf, why } from './ui.js';
+import { t } from './words.js';
+
+/** @typedef {import('./types.js').Database} Database */
+
+const PER_REQUEST = 500;
+
+/** Of a larger tenant, the tree shows only the branches among this many databases. */
+const MAX_DATABASES = 5000;
+
+const ROWS_AT_ONCE = 15;
+
+/** A burst of events asks once. */
+const SOON_MS = 500;
+
+export class BranchTree {
+  /** @param {string} tenant */
+  constructor(tenant) {
+    this.tenant = tenant;
+    /** @type {Database[]} */
+    this.databases = [];
+    this.isComplete = false;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.searched = '';
+    this.limit = ROWS_AT_ONCE;
+    this.asked = 0;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    this.soon = undefined;
+  }
+
+  open() {
+    this.load();
+    this.unfollow = live.follow((event) => this.onEvent(event));
+  }
+
+  close() {
+    this.asked = -1;
+    clearTimeout(this.soon);
+    this.unfollow?.();
+  }
+
+  /** @param {import('./types.js').Happening} event */
+  onEvent({ kind, tenant, name, from, to = '' }) {
+    if (kind !== live.MISSED && (tenant !== this.tenant || kind === 'scale_state')) {
+      return;
+    }
+    if (kind === 'state' && from !== 'creating' && !['creating', 'deleted'].includes(to)) {
+      this.databases = this.databases.map((one) => (one.name === name ? { ...one, state: to } : one));
+      update();
+    } else {
+      this.soon ??= setTimeout(() => this.load(), SOON_MS);
+    }
+  }
+
+  async load() {
+    this.soon = undefined;
+    const mine = ++this.asked;
+    /** @type {Database[]} */
+    const found = [];
+    try {
+      let isComplete = false;
+      while (!isComplete && found.length < MAX_DATABASES && mine === this.asked) {
+        const { items } = await get(`/v2/tenants/${encodeURIComponent(this.tenant)}/dbs?limit=${PER_REQUEST}&offset=${found.length}`);
+        found.push(...items);
+        isComplete = items.length < PER_REQUEST;
+      }
+      if (mine === this.asked) {
+        Object.assign(this, { databases: found, isComplete, problem: undefined });
+      }
+    } catch (error) {
+      this.problem = error;
+    }
+    update();
+  }
+
+  /** @param {Database} parent */
+  childrenOf(parent) {
+    return this.databases.filter(({ parent_id }) => parent_id === parent.id);
+  }
+
+  /** @param {Database} database whose page this is */
+  view(database) {
+    const family = familyOf(this.databases, database);
+    const { shown, hidden } = shortened(family, { search: this.searched, limit: this.limit, always: database.id });
+    /** @param {Partial<BranchTree>} change */
+    const set = (change) => {
+      Object.assign(this, change);
+      update();
+    };
+    return html`<section class="card branches">
+      <h2>${t('lane_branch')}</h2>
+      ${family.length > ROWS_AT_ONCE || this.searched
+        ? html`<input type="search" placeholder=${t('search_branches')} aria-label=${t('search_branches')}
+            @input=${(/** @type {Event} */ event) => set({ searched: valueOf(event) })} />`
+        : nothing}
+      <ul class="events">${shown.map((row) => this.rowView(row, database))}</ul>
+      ${family.length === 1 && this.isComplete ? html`<p class="hint">${t('no_branches')}</p>` : nothing}
+      ${hidden > 0 ? html`<button class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
+      ${this.databases.length >= MAX_DATABASES ? html`<p class="hint">${t('tree_cut', { count: count(MAX_DATABASES) })}</p>` : nothing}
+      ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
+    </section>`;
+  }
+
+  /** @param {import('./lineage.js').TreeRow} row @param {Database} current */
+  rowView({ name, depth, database }, current) {
+    return html`<li aria-level=${depth + 1} aria-current=${database?.id === current.id}>
+      <div class=${depthClass(depth)}>
+        ${database
+          ? html`<p><a href="${addressOf(database)}/history">${name}</a> ${branchTagsView(database)}</p>
+              ${database.branched_at ? html`<small>${t('as_of', { moment: moment(database.branched_at) })}</small>` : nothing}`
+          : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`}
+      </div>
+      ${database ? stateView(database.state) : nothing}
+    </li>`;
+  }
+}

@@ -1,0 +1,60 @@
+// Describes moments, commits and restores in the user's language.
+
+import { html, nothing } from 'lit-html';
+import { count, moment as localMoment } from './format.js';
+import { isLsn, momentAt, NOW, utcText } from './moments.js';
+import { hasText, language, t } from './words.js';
+import './words-history.js';
+
+/** @typedef {import('./moments.js').Moment} Moment */
+
+/** Shows a moment in local time and in UTC, as far as its time is known. @param {Moment & {text?: string}} moment */
+export function momentView({ at, time, text }) {
+  if (at === NOW.at) {
+    return html`<span class="moment"><b>${t('moment_now')}</b></span>`;
+  }
+  const lsn = isLsn(at) ? `LSN ${at}` : undefined;
+  const local = time === undefined ? undefined : new Date(time).toLocaleString(language, { dateStyle: 'medium', timeStyle: 'long' });
+  const [first, ...others] = [text, local, time === undefined ? undefined : utcText({ at, time }), lsn].filter(Boolean);
+  return html`<span class="moment"><b>${first}</b> ${others.length ? html`<span>${others.map((other) => html`<span>${other}</span> `)}</span>` : nothing}</span>`;
+}
+
+/** @param {string} retention like `7d` or `1h30m` @returns {string} like "7 days" */
+export function retentionText(retention) {
+  /** @type {Record<string, string>} */
+  const units = { d: 'day', h: 'hour', m: 'minute', s: 'second' };
+  const parts = [...retention.matchAll(/(\d+)([dhms])/g)].map(([, amount, unit]) =>
+    Number(amount).toLocaleString(language, { style: 'unit', unit: units[unit], unitDisplay: 'long' }),
+  );
+  return parts.join(' ') || t('off');
+}
+
+/** @param {import('./types.js').Change} change @returns {string} like "deleted 5,000 rows from public.sale" */
+export function changeText({ kind, object_type, name, rows }) {
+  const typeWord = `object_${object_type.replaceAll(' ', '_')}`;
+  const word = [rows === 1 ? `c_${kind}_one` : '', `c_${kind}`].find(hasText) ?? 'c_other';
+  return t(word, { kind, name, type: hasText(typeWord) ? t(typeWord) : object_type, count: count(rows ?? 0) });
+}
+
+/** The moment just before a commit. @param {import('./types.js').Commit} commit @returns {import('./marks.js').Mark} */
+export function commitMark({ at, before_lsn, role, changes, omitted_changes }) {
+  const more = Math.max(0, changes.length - 1) + omitted_changes;
+  const what = [...changes.slice(0, 1).map(changeText), ...(more > 0 ? [t('more_changes', { count: count(more) })] : [])].join(' ');
+  return { kind: 'commit', at: before_lsn, time: Date.parse(at), text: t('before_commit', { role, what }) };
+}
+
+/** The moment just before a restore. @param {import('./types.js').Restore} restore @returns {import('./marks.js').Mark | undefined} */
+export function restoreMark({ kind, at, undo_lsn }) {
+  return undo_lsn ? { kind: 'restore', at: undo_lsn, time: Date.parse(at), text: t(`before_${kind}`) } : undefined;
+}
+
+/** The moment of its parent at which a branch begins. @param {import('./types.js').Database} branch @returns {Moment | undefined} */
+export function branchPoint({ branched_at, branched_lsn }) {
+  const time = branched_at ? Date.parse(branched_at) : undefined;
+  return branched_lsn ? { at: branched_lsn, time } : time === undefined ? undefined : momentAt(time);
+}
+
+/** @param {import('./types.js').Restore} restore */
+export function restoreText({ kind, database, to_time, to_lsn }) {
+  return t(`did_${kind}`, { database, moment: to_time ? localMoment(to_time) : `LSN ${to_lsn}` });
+}

@@ -1,0 +1,108 @@
+// Arranges databases by their parents. It goes by IDs, because a new database can take the name of a deleted parent.
+
+import { HOUR } from './moments.js';
+
+/** @typedef {import('./types.js').Database} Database */
+
+/**
+ * @typedef {object} TreeRow
+ * @property {string} id
+ * @property {string} name
+ * @property {number} depth
+ * @property {Database} [database] missing for a deleted parent
+ */
+
+export const PREVIEW_LIFE_MS = HOUR;
+
+/** @param {string} parent @returns {string} a name of at most 63 characters */
+export function previewName(parent) {
+  const [random] = crypto.getRandomValues(new Uint16Array(1));
+  return `${parent.slice(0, 50)}_preview_${random.toString(16).padStart(4, '0')}`;
+}
+
+/**
+ * The API knows only branches. A preview is recognized by its name and its short life, so every browser marks it.
+ *
+ * @param {Database} database
+ */
+export function isPreview({ name, parent, created_at, expires_at }) {
+  return !!parent && !!expires_at && /_preview_[\da-f]{4}$/.test(name) && Date.parse(expires_at) - Date.parse(created_at) < PREVIEW_LIFE_MS + 60_000;
+}
+
+/**
+ * Puts each branch below its parent, if that is in the list, and keeps the order otherwise.
+ *
+ * @param {Database[]} databases
+ * @returns {Required<TreeRow>[]}
+ */
+export function nested(databases) {
+  const ids = new Set(databases.map(({ id }) => id));
+  return descend(databases.filter(({ parent_id }) => !parent_id || !ids.has(parent_id)), 0, databases);
+}
+
+/**
+ * Returns the tree that a database belongs to.
+ *
+ * @param {Database[]} databases of its tenant
+ * @param {Database} database
+ * @returns {TreeRow[]} from the root down
+ */
+export function familyOf(databases, database) {
+  const byId = new Map([...databases, database].map((one) => [one.id, one]));
+  const all = [...byId.values()].sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
+  const root = ancestors(byId, database).at(-1) ?? database;
+  if (!root.parent_id) {
+    return descend([root], 0, all);
+  }
+  const orphans = all.filter(({ parent_id }) => parent_id === root.parent_id);
+  return [{ id: root.parent_id, name: root.parent ?? '', depth: 0 }, ...descend(orphans, 1, all)];
+}
+
+/**
+ * Shortens a tree to the first rows that match, and the path from the root to each of them.
+ *
+ * @param {TreeRow[]} rows
+ * @param {{search: string, limit: number, always: string}} wanted `always` is the ID of a row that is never left out
+ * @returns {{shown: TreeRow[], hidden: number}} `hidden` counts the matches beyond the limit
+ */
+export function shortened(rows, { search, limit, always }) {
+  const matches = rows.filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()));
+  const kept = new Set([always, ...matches.slice(0, limit).map(({ id }) => id)]);
+  for (const { id, database } of rows.toReversed()) {
+    if (kept.has(id) && database?.parent_id) {
+      kept.add(database.parent_id);
+    }
+  }
+  return { shown: rows.filter(({ id }) => kept.has(id)), hidden: matches.filter(({ id }) => !kept.has(id)).length };
+}
+
+/** @param {Map<string, Database>} byId @param {Database} database @returns {Database[]} the parent first */
+function ancestors(byId, database) {
+  /** @type {Set<Database>} */
+  const found = new Set();
+  for (let next = byId.get(database.parent_id ?? ''); next && !found.has(next); next = byId.get(next.parent_id ?? '')) {
+    found.add(next);
+  }
+  return [...found];
+}
+
+/**
+ * @param {Database[]} roots
+ * @param {number} depth of the roots
+ * @param {Database[]} all
+ */
+function descend(roots, depth, all) {
+  /** @type {Map<string | null, Database[]>} */
+  const children = new Map();
+  all.forEach((one) => children.get(one.parent_id)?.push(one) ?? children.set(one.parent_id, [one]));
+  /** @type {(databases: Database[], depth: number) => Required<TreeRow>[]} */
+  const rowsOf = (databases, depth) => databases.map((database) => ({ id: database.id, name: database.name, depth, database })).reverse();
+  const waiting = rowsOf(roots, depth);
+  const rows = [];
+  for (let row = waiting.pop(); row; row = waiting.pop()) {
+    rows.push(row);
+    waiting.push(...rowsOf(children.get(row.id) ?? [], row.depth + 1));
+    children.delete(row.id);
+  }
+  return rows;
+}

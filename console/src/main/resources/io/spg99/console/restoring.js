@@ -1,0 +1,89 @@
+// Confirms and runs a restore, or a reset from the parent.
+
+import { html, nothing } from 'lit-html';
+import { ApiError, get, pathOf, post, settled } from './api.js';
+import { keepPasswordsView } from './branching.js';
+import { count } from './format.js';
+import { momentView, retentionText } from './history-texts.js';
+import { ask, Refusal, say, why } from './ui.js';
+import { t } from './words.js';
+
+/** @typedef {import('./types.js').Database} Database */
+/** @typedef {import('./moments.js').Moment} Moment */
+
+/**
+ * @param {Database} database
+ * @param {Moment} moment
+ * @param {(form: FormData) => unknown} then runs after a successful restore
+ * @param {unknown} [fields] further parts of the form
+ */
+export function askToRestore(database, moment, then, fields = nothing) {
+  askToReplace(database, {
+    word: 'restore',
+    view: html`<p>${t('restore_hint', database)}</p><p class="target">${momentView(moment)}</p>`,
+    fields,
+    body: () => ({ at: moment.at }),
+    then,
+  });
+}
+
+/** @param {Database} branch @param {() => unknown} then */
+export function askToReset(branch, then) {
+  askToReplace(branch, {
+    word: 'reset',
+    view: html`<p>${t('reset_hint', branch)}</p>`,
+    fields: keepPasswordsView(),
+    body: (form) => ({ from: { keep_passwords: form.has('keep_passwords') } }),
+    then,
+  });
+}
+
+/**
+ * @param {Database} database
+ * @param {object} parts
+ * @param {'restore' | 'reset'} parts.word begins the names of the texts
+ * @param {unknown} parts.view
+ * @param {unknown} parts.fields
+ * @param {(form: FormData) => object} parts.body
+ * @param {(form: FormData) => unknown} parts.then
+ */
+function askToReplace(database, { word, view, fields, body, then }) {
+  const { active_connections: connections, history_retention: retention } = database;
+  let isRunning = false;
+  const redraw = ask({
+    title: t(`${word}_title`, database),
+    action: t(word),
+    dismiss: () => t(isRunning ? 'close' : 'cancel'),
+    dangerous: true,
+    view: () => html`${view}
+      <p>${t('restore_clients')} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
+      ${retention === '0' ? html`<p class="problem">${t('restore_final')}</p>` : html`<p>${t('restore_undo', { retention: retentionText(retention) })}</p>`} ${fields}
+      ${isRunning ? html`<progress aria-label=${t('restore_running')}></progress><p class="hint">${t('restore_running')}</p>` : nothing}`,
+    work: async (form) => {
+      isRunning = true;
+      redraw();
+      await restore(database, body(form)).finally(() => (isRunning = false));
+      say(t(`${word}_done`, database));
+      await then(form);
+    },
+  });
+}
+
+/** Returns when the database has its new contents. @param {Database} database @param {object} body */
+async function restore(database, body) {
+  /** @type {Database} */
+  const before = await get(pathOf(database));
+  if (before.id !== database.id) {
+    throw new Refusal(t('gone'));
+  }
+  /** @type {Database} */
+  const after = await post(`${pathOf(database)}/restore`, body)
+    .then((accepted) => settled(accepted, ({ restoring }) => !restoring))
+    .catch((error) => {
+      const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500;
+      throw isRefused ? error : new Refusal(`${why(error)} ${t('restore_unknown')}`);
+    });
+  if (after.timeline_id === before.timeline_id) {
+    throw new Refusal(t('restore_failed', { why: after.last_error ?? '' }));
+  }
+}

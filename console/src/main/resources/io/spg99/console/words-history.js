@@ -99,7 +99,7 @@ const HISTORY_WORDS = {
     restore_final: 'You cannot undo this, because the history retention is 0.',
     restore_running: 'The contents are being replaced. This continues if you close the dialog.',
     restore_done: '{name} is restored.',
-    restore_failed: 'The restore failed, and the database is unchanged: {why}',
+    restore_failed: 'The data was not replaced: {why}',
     restore_unknown: 'The restore may still happen. Check the tab History before you try again.',
     reset: 'Reset',
     reset_from_parent: 'Reset from parent',

@@ -144,9 +144,19 @@ public final class Ledger implements AutoCloseable {
 
     /** Fails unless the database holds exactly what the clients know, and nothing was wrong on the way. */
     public void verify() throws SQLException {
+        verify(url, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** Returns a mark that orders this call among the clients' transactions. */
+    public long mark() {
+        return history.tick();
+    }
+
+    /** Fails unless another database holds exactly what this one held at some moment between two marks. */
+    public void verify(String copyUrl, long fromMark, long toMark) throws SQLException {
         List<Transfer> rows = new ArrayList<>();
         Map<Integer, Long> balances = new HashMap<>();
-        try (Connection connection = connect();
+        try (Connection connection = DriverManager.getConnection(copyUrl, login);
                 Statement statement = connection.createStatement()) {
             // Both tables as of one moment.
             connection.setAutoCommit(false);
@@ -163,7 +173,7 @@ public final class Ledger implements AutoCloseable {
             }
             connection.rollback();
         }
-        List<String> found = history.anomalies(rows, balances, OPENING);
+        List<String> found = history.anomalies(rows, balances, OPENING, fromMark, toMark);
         found.addAll(anomalies);
         if (balances.size() != ACCOUNTS) {
             found.add("accounts: expected=" + ACCOUNTS + " found=" + balances.size());

@@ -1,6 +1,6 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.nodes.safekeeper.log.MalformedWalException;
+import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
@@ -14,6 +14,8 @@ import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WalSupplier;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
@@ -27,7 +29,6 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -40,6 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +68,8 @@ public final class RedoWorker implements SnapshotMaker {
     private final Clock clock;
     private final Supplier<ManifestFormat> format;
     private final WalUploader uploader;
+    private final BooleanSupplier mayDelete;
+    private final SnapshotRetention retention;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
     private final StoredBytes storedBytes = new StoredBytes();
@@ -81,7 +85,8 @@ public final class RedoWorker implements SnapshotMaker {
      * @param identity  for Safekeepers, which let it read what two of them have
      * @param library   empty where it was not built: each run brings all files of the snapshot before then
      * @param format    asked for each snapshot
-     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice
+     * @param uploader  the one that the node also uses between snapshots, so that no segment is uploaded twice.
+     *                  While it says that a node of an older version may be in the cluster, nothing is deleted
      */
     public static RedoWorker open(
             PostgresBinaries binaries,
@@ -97,7 +102,7 @@ public final class RedoWorker implements SnapshotMaker {
             WalUploader uploader)
             throws IOException {
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt);
     }
 
     /** A worker that archives raw segments, which every release reads. */
@@ -114,7 +119,8 @@ public final class RedoWorker implements SnapshotMaker {
             Supplier<ManifestFormat> format)
             throws IOException {
         WalUploader uploader = new WalUploader(objects, identity, () -> false);
-        return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
+        Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true);
     }
 
     /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
@@ -149,7 +155,8 @@ public final class RedoWorker implements SnapshotMaker {
             TlsIdentity identity,
             Clock clock,
             Supplier<ManifestFormat> format,
-            WalUploader uploader) {
+            WalUploader uploader,
+            BooleanSupplier mayDelete) {
         this.replayer = replayer;
         this.images = replayer.images();
         this.objects = objects;
@@ -159,6 +166,8 @@ public final class RedoWorker implements SnapshotMaker {
         this.clock = clock;
         this.format = format;
         this.uploader = uploader;
+        this.mayDelete = mayDelete;
+        this.retention = new SnapshotRetention(settings.retention(), SnapshotRetention.PARALLEL);
     }
 
     @Override
@@ -171,7 +180,9 @@ public final class RedoWorker implements SnapshotMaker {
             Advanced advanced = from.isBefore(job.end()) ? advance(job, store, known) : new Advanced(known, 0);
             long added = advanced.archivedBytes() + store.addedBytes();
             return new Result(
-                    advanced.newest(), storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added));
+                    advanced.newest(),
+                    storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added),
+                    advanced.newest().map(store::objectsOf).map(store::liveBytes));
         } catch (IOException | RuntimeException e) {
             // It is not known what the run has stored.
             storedBytes.forget(timeline);
@@ -195,15 +206,15 @@ public final class RedoWorker implements SnapshotMaker {
                 newest.isPresent() ? newest.get() : DataDirectory.imageManifest(image, job.image(), job.base());
         Path fetched = FileTree.makeOpen(directories.wal(job.base().timeline()));
         try {
-            WalRecordWalker records = fetch(job, before, fetched);
+            CommitCollector commits = fetch(job, before, fetched);
             // Rule H1: the archive has the WAL up to a manifest's end before the manifest exists.
             WalSupplier wal = new WalSegmentFiles(fetched, job.history(), before.segmentSize()).written();
             uploader.archive(job.base(), job.history(), before.walStart(), job.end(), wal);
             long archived = uploader.takeGrowth(job.base().timeline());
-            if (!records.checkpointEnd().isAfter(before.end())) {
+            if (!commits.walker().checkpointEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
             }
-            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, records, fetched);
+            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, commits, fetched);
             return new Advanced(Optional.of(made), archived);
         } finally {
             FileTree.delete(fetched);
@@ -211,11 +222,11 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     private Manifest redo(
-            RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, WalRecordWalker records, Path fetched)
+            RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, CommitCollector commits, Path fetched)
             throws IOException {
         try (Replay replay = new Replay(replayer, reader, image)) {
             replay.layFiles(job.base());
-            return redo(job, store, reader, replay, records, fetched);
+            return redo(job, store, reader, replay, commits, fetched);
         }
     }
 
@@ -224,10 +235,11 @@ public final class RedoWorker implements SnapshotMaker {
             SnapshotStore store,
             SnapshotReader reader,
             Replay replay,
-            WalRecordWalker records,
+            CommitCollector commits,
             Path fetched)
             throws IOException {
         Manifest before = reader.manifest();
+        WalRecordWalker records = commits.walker();
         Lsn end = records.checkpointEnd();
         WalHistory history = replay.takeWal(fetched, job.history(), end).history();
         run(job.base(), replay, records.checkpoint());
@@ -241,6 +253,8 @@ public final class RedoWorker implements SnapshotMaker {
         SnapshotBuilder.Target target = new SnapshotBuilder.Target(
                 history.last().generation(), control.redo(), end, clock, random.nextLong(), format.get());
         Manifest manifest = replay.storeChanges(store, target);
+        CommitCollector.Collected collected = commits.atCheckpoint();
+        new CommitSummaries(store).put(SnapshotStore.name(manifest), collected.summary(), collected.notable());
         if (!store.publish(manifest, before)) {
             LOG.info("timeline={} snapshot={} exists already", job.base().timeline(), end);
         }
@@ -259,10 +273,12 @@ public final class RedoWorker implements SnapshotMaker {
 
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
+        if (!mayDelete.getAsBoolean()) {
+            return true;
+        }
         SnapshotStore store = new SnapshotStore(objects, timeline);
         try {
-            SnapshotRetention.Collected collected =
-                    SnapshotRetention.collect(store, clock.millis(), settings.retention());
+            SnapshotRetention.Collected collected = retention.thin(store, clock.millis());
             if (!collected.deleted().isEmpty()) {
                 LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
             }
@@ -270,6 +286,11 @@ public final class RedoWorker implements SnapshotMaker {
         } finally {
             storedBytes.forget(timeline);
         }
+    }
+
+    /** Makes the next snapshot count the timeline's objects again, because somebody else has deleted some. */
+    public void forgetStoredBytes(TimelineId timeline) {
+        storedBytes.forget(timeline);
     }
 
     @Override
@@ -282,27 +303,19 @@ public final class RedoWorker implements SnapshotMaker {
         return new WalArchive(objects, job.base().timeline(), job.base().segmentSize());
     }
 
-    /** Brings the WAL from where redo begins, and looks for checkpoints in what is new of it. */
-    private WalRecordWalker fetch(RedoJob job, Manifest before, Path pgWal) throws IOException {
+    /** Brings the WAL from where redo begins, and looks for checkpoints and commits in what is new of it. */
+    private CommitCollector fetch(RedoJob job, Manifest before, Path pgWal) throws IOException {
         TimelineBase base = job.base();
-        WalRecordWalker records = new WalRecordWalker(
-                before.systemIdentifier(), before.segmentSize(), job.history(), before.end(), Lsn.ZERO);
+        CommitSummary summary = new CommitSummaries(objects, base.timeline()).of(before);
+        CommitCollector commits = new CommitCollector(base, job.history(), before.end(), summary);
         WalFetch fetch = new WalFetch(base.timeline(), identity, "pageserver");
         try (WalSegmentFiles files = new WalSegmentFiles(pgWal, job.history(), before.segmentSize())) {
             archive(job).fetch(fetch, job.sources(), job.history(), before.walStart(), job.end(), (at, bytes) -> {
-                walk(records, at, bytes.duplicate());
+                commits.walker().accept(at, bytes);
                 files.accept(at, bytes);
             });
         }
-        return records;
-    }
-
-    private static void walk(WalRecordWalker records, Lsn at, ByteBuffer bytes) throws MalformedWalException {
-        long known = records.position().minus(at);
-        if (known < bytes.remaining()) {
-            bytes.position(bytes.position() + (int) Math.max(known, 0));
-            records.accept(bytes);
-        }
+        return commits;
     }
 
     private void run(TimelineBase base, Replay replay, Lsn target) throws IOException {

@@ -75,7 +75,7 @@ final class ControlRole {
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
-    void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
+    void start(Catalog catalog, ShardedDatabases databases, HistoryGate gate, Meter usage) throws IOException {
         this.catalog = catalog;
         catalog.apiKeys()
                 .ensure("bootstrap", settings.secrets().apiKey())
@@ -96,7 +96,7 @@ final class ControlRole {
                         new NodeList(system),
                         usage,
                         Optional.of(settings.secrets().apiMark()),
-                        databases));
+                        new GatedHistories(databases, gate)));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
     }
 

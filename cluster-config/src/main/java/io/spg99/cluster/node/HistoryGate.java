@@ -22,7 +22,7 @@ record HistoryGate(Supplier<ManifestFormat> manifests) {
     Optional<String> whyNoSeals() {
         return manifests.get() == ManifestFormat.VERSION_1
                 ? Optional.of(
-                        "branches and restores are not available until the upgrade is complete: upgrade the nodes that 'spg99 nodes' lists with an older version, and remove the setting spg99.pageserver.max-manifest-version")
+                        "history, branches and restores are not available until the upgrade is complete: upgrade the nodes that 'spg99 nodes' lists with an older version, and remove the setting spg99.pageserver.max-manifest-version")
                 : Optional.empty();
     }
 }

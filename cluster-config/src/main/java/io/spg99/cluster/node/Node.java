@@ -194,7 +194,7 @@ public final class Node {
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
-        serveDatabases(compute, gatewaySettings, wait);
+        serveDatabases(compute, gatewaySettings, gate, wait);
     }
 
     /** A control node may have to form the cluster. Any other node must notice when the control nodes are gone. */
@@ -229,7 +229,10 @@ public final class Node {
     }
 
     private void serveDatabases(
-            Optional<ComputeRole> compute, Optional<GatewaySettings> gatewaySettings, StartupWait wait)
+            Optional<ComputeRole> compute,
+            Optional<GatewaySettings> gatewaySettings,
+            HistoryGate gate,
+            StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
         Metering metering = new Metering(catalog, gateway);
@@ -239,7 +242,7 @@ public final class Node {
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
-            control.start(catalog, databases, metering.usage());
+            control.start(catalog, databases, gate, metering.usage());
         }
     }
 

@@ -7,6 +7,7 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -86,6 +87,11 @@ public final class DatabaseRows implements DatabaseCatalog {
                         if (spec.from().isPresent()) {
                             passwords.add(connection, spec);
                             Migrations.refuseOlderPrograms(connection);
+                        }
+                        Optional<Copy> withLogins = spec.from().filter(Copy::keepPasswords);
+                        if (withLogins.isPresent()) {
+                            RoleLogins.copy(
+                                    connection, withLogins.get().source().databaseId(), spec.databaseId());
                         }
                         UsageRows.begin(connection, spec, clock.instant());
                         return Done.getInstance();

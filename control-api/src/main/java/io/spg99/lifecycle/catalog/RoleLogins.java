@@ -32,6 +32,10 @@ final class RoleLogins {
             ON CONFLICT (database_id, role)
                 DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until""";
 
+    private static final String COPY = """
+            INSERT INTO catalog.login (database_id, role, verifier, valid_until)
+            SELECT ?, role, verifier, valid_until FROM catalog.login WHERE database_id = ?""";
+
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
     private RoleLogins() {}
@@ -55,6 +59,15 @@ final class RoleLogins {
                                 failure.toString());
                     }
                 });
+    }
+
+    /** Lets the parent's roles log in to a new branch until its first writer has sent the logins that it really has. */
+    static void copy(Connection connection, String parentId, String branchId) throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement(COPY)) {
+            insert.setString(1, branchId);
+            insert.setString(2, parentId);
+            insert.executeUpdate();
+        }
     }
 
     private static int removeOthers(Connection connection, String databaseId, LoginScope scope, List<Login> logins)

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
@@ -14,6 +15,7 @@ import io.spg99.tests.Limits;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.ledger.PgbenchLedger;
+import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.ClusterNodeProcess;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineCluster;
@@ -41,6 +43,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -71,6 +74,11 @@ class ClusterIT {
      * and the second has to ask a control node.
      */
     private static final Set<Integer> RENEWING = Set.of(2, MachineCluster.GATEWAY);
+
+    /** The machines that restart. Outside {@code -Plong} one or two of each kind do, so the versions stay mixed. */
+    private static final List<Integer> ROLLING = Rounds.all()
+            ? IntStream.rangeClosed(1, MachineCluster.ALL).boxed().toList()
+            : List.of(1, 2, 4, MachineCluster.GATEWAY);
 
     /** SQLSTATE with which a server that ends takes leave of its clients. */
     private static final String GOING = "57P01";
@@ -211,6 +219,21 @@ class ClusterIT {
         restartAll(Optional.of(InstalledTools.previousRelease()), Set.of(GOING));
         // The Gateways of builds before the previous release do not wait for transactions.
         restartAll(Optional.empty(), InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
+
+        ApiClient.Answer made = branch("rolling" + (restarts - 1), "upgraded");
+        assertEquals(201, made.status(), made::toString);
+        assertEquals(transfers("rolling" + (restarts - 1)), transfers("upgraded"));
+    }
+
+    private ApiClient.Answer branch(String parent, String name) {
+        return cluster.api(MachineCluster.CONTROLS)
+                .post(
+                        "/v2/tenants/bank/dbs",
+                        "{\"name\": \"%s\", \"from\": {\"database\": \"%s\"}}".formatted(name, parent));
+    }
+
+    private int transfers(String database) throws SQLException {
+        return number(database, "SELECT count(*) FROM ledger");
     }
 
     /** @param told what a Gateway that goes tells its clients, each of them once */
@@ -218,7 +241,7 @@ class ClusterIT {
         restarts++;
         try (Ledger one = openLedger("rolling" + restarts, MachineCluster.GATEWAY, MachineCluster.GATEWAY + 1);
                 Ledger other = openLedger("again" + restarts, MachineCluster.GATEWAY + 1, MachineCluster.GATEWAY)) {
-            for (int machine = 1; machine <= MachineCluster.ALL; machine++) {
+            for (int machine : ROLLING) {
                 if (machine == MachineCluster.GATEWAY) {
                     assertEquals(Map.of(), one.failures());
                     assertEquals(Map.of(), other.failures());
@@ -239,6 +262,10 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
+                if (classPath.isPresent() && machine == 1) {
+                    ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
+                    assertEquals(409, refused.status(), refused::toString);
+                }
             }
             for (Ledger ledger : List.of(one, other)) {
                 ledger.stop();
@@ -255,13 +282,16 @@ class ClusterIT {
 
     /** Safekeepers that take WAL from a database's writer. */
     private int followers(String database) throws SQLException {
+        return number(database, "SELECT count(DISTINCT application_name) FROM pg_stat_replication");
+    }
+
+    private int number(String database, String query) throws SQLException {
         try (Connection connection = DriverManager.getConnection(
                         cluster.jdbcUrl(database, MachineCluster.GATEWAY),
                         tenant.path("pg_user").asText(),
                         tenant.path("pg_password").asText());
                 Statement statement = connection.createStatement();
-                ResultSet row =
-                        statement.executeQuery("SELECT count(DISTINCT application_name) FROM pg_stat_replication")) {
+                ResultSet row = statement.executeQuery(query)) {
             row.next();
             return row.getInt(1);
         }
@@ -391,7 +421,7 @@ class ClusterIT {
         MachineLosses losses = new MachineLosses(cluster, tenant);
         losses.openLedgers();
         try {
-            for (List<Loss> loss : MachineLosses.ofOne(random).subList(0, 2)) {
+            for (List<Loss> loss : MachineLosses.ofOne(random).subList(0, Rounds.of(1, 2))) {
                 losses.lose(loss);
             }
             losses.lose(MachineLosses.ofTwo(random).getFirst());

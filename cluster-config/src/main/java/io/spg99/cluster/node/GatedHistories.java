@@ -1,0 +1,38 @@
+package io.spg99.cluster.node;
+
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.storage.wal.Lsn;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Refuses requests about histories during an upgrade. A Database actor on an older node would never answer them. */
+record GatedHistories(Histories histories, HistoryGate gate) implements Histories {
+
+    @Override
+    public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
+        return unlessRefused(HistoryReply.Conflict::new, () -> histories.locate(databaseId, moment));
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
+        return unlessRefused(HistoryReply.Conflict::new, () -> histories.show(databaseId, before, limit));
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
+        return unlessRefused(DatabaseReply.Conflict::new, () -> histories.restore(databaseId, from));
+    }
+
+    private <T> CompletionStage<T> unlessRefused(Function<String, T> refusal, Supplier<CompletionStage<T>> request) {
+        return gate.whyNoSeals()
+                .map(reason -> CompletableFuture.completedStage(refusal.apply(reason)))
+                .orElseGet(request);
+    }
+}

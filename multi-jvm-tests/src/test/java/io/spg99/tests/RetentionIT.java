@@ -1,0 +1,126 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LiveTree;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Instant;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** Old history leaves the bucket, and what the window and the branches need stays. */
+@Slow
+class RetentionIT {
+
+    private static final String APP = "/v2/tenants/demo/dbs/app";
+    private static final int ROWS = 20_000;
+
+    /** The hashes do not compress, so each round costs about the table's size in WAL and again in layers. */
+    private static final String FILL =
+            "(SELECT string_agg(md5(id || '/' || part || '/%d'), '') FROM generate_series(1, 8) part)";
+
+    @Test
+    void givenManyUpdates_whenTheRetentionIsShortened_thenOnlyTheLiveDataAndTheBranchesRemain() throws Exception {
+        Path directory = DevProcess.temporaryDirectory();
+        try (DevProcess dev = DevProcess.start(directory.resolve("data"), "-Dspg99.pageserver.retention=1s")) {
+            ApiClient api = dev.api();
+            Path timelines = dev.data().resolve("objects/timelines");
+            execute(
+                    dev,
+                    "app",
+                    "CREATE TABLE item AS SELECT id, %s AS text FROM generate_series(1, %d) id"
+                            .formatted(FILL.formatted(0), ROWS));
+            sleep(api);
+            long fresh = api.get(APP).body().path("storage_bytes").asLong()
+                    - api.get(APP).body().path("history_bytes").asLong();
+            String firstSum = checksum(dev, "app");
+            Instant first = Instant.now();
+            int rounds = Rounds.of(3, 24);
+            for (int round = 1; round <= rounds; round++) {
+                execute(dev, "app", "UPDATE item SET text = " + FILL.formatted(round));
+                execute(dev, "app", "VACUUM item");
+                sleep(api);
+            }
+            String lastSum = checksum(dev, "app");
+            sleep(api);
+            Path own = timelines.resolve(api.get(APP).body().path("timeline_id").asText());
+            assertTrue(size(own) > rounds * fresh, "the history is kept");
+            assertEquals(201, branch(api, "early", first).status());
+
+            assertEquals(
+                    200, api.call("PATCH", APP, "{\"history_retention\":\"0\"}").status());
+
+            awaitAtMost(own, 2 * fresh);
+            assertEquals(400, branch(api, "late", first).status());
+            assertEquals(firstSum, checksum(dev, "early"));
+            api.delete("/v2/tenants/demo/dbs/early?force=true");
+            awaitAtMost(own, fresh);
+            assertEquals(lastSum, checksum(dev, "app"));
+        } finally {
+            FileTree.delete(directory);
+        }
+    }
+
+    /** The window's WAL is one segment, in which the newest snapshot begins. */
+    private static void awaitAtMost(Path timeline, long liveBytes) {
+        long segment = 4 << 20;
+        Awaitility.await("the collection")
+                .atMost(Limits.HANG)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertTrue(
+                        size(timeline) <= liveBytes * 3 / 2 + segment, size(timeline) + " bytes for " + liveBytes));
+    }
+
+    private static ApiClient.Answer branch(ApiClient api, String name, Instant at) {
+        return api.post(
+                "/v2/tenants/demo/dbs",
+                "{\"name\":\"%s\",\"from\":{\"database\":\"app\",\"at\":\"%s\"}}".formatted(name, at));
+    }
+
+    private static void sleep(ApiClient api) {
+        api.stop("demo", "app");
+        api.awaitDatabase(
+                "demo",
+                "app",
+                Limits.HANG,
+                json -> json.path("archived_lsn").equals(json.path("snapshot_lsn"))
+                        && json.path("wal_lsn").equals(json.path("snapshot_lsn")));
+    }
+
+    private static long size(Path directory) throws IOException {
+        return LiveTree.paths(directory).stream()
+                .map(Path::toFile)
+                .filter(File::isFile)
+                .mapToLong(File::length)
+                .sum();
+    }
+
+    private static void execute(DevProcess dev, String database, String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static String checksum(DevProcess dev, String database) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password());
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT md5(string_agg(text, '' ORDER BY id)) FROM item")) {
+            row.next();
+            return row.getString(1);
+        }
+    }
+}

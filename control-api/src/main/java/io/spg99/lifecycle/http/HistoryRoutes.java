@@ -72,7 +72,7 @@ final class HistoryRoutes {
             throw ApiError.badField(
                     AT,
                     "send either \"at\" to restore the database to a moment of its own history,"
-                            + " or \"from\" (which can contain \"at\") to reset it from its parent or another database");
+                            + " or \"from\" (which can contain \"at\") to reset it from another database");
         }
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> from.isPresent()

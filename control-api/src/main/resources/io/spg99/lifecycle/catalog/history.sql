@@ -11,7 +11,8 @@ CREATE TABLE IF NOT EXISTS catalog.branch_password (
 -- The part of stored_bytes that only the history needs. ADD COLUMN IF NOT EXISTS would lock the table at every start.
 DO $$
 BEGIN
-    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.usage'::regclass AND attname = 'history_bytes') THEN
+    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.usage'::regclass
+                   AND attname = 'history_bytes') THEN
         ALTER TABLE catalog.usage ADD COLUMN history_bytes bigint NOT NULL DEFAULT 0;
     END IF;
 END $$;

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  *
  * The user name in the messages is ignored, as PostgreSQL does: the startup packet has it.
  *
- * <p>A branch accepts two passwords. The server sends one salt before it sees the proof, so both verifiers have the same.
+ * <p>A branch accepts two passwords. The server sends one salt before the proof, so both verifiers share it.
  */
 public final class ScramExchange {
 

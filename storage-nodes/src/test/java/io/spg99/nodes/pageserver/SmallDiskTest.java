@@ -8,14 +8,15 @@ import static io.spg99.nodes.pageserver.BigTable.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.testing.rules.Slow;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -133,8 +134,9 @@ class SmallDiskTest {
                         return held.size() == 2 && held.containsAll(before);
                     });
             Manifest later = timeline.publish(worker, connection);
-            long muchLater = later.madeAtMillis() + Duration.ofDays(1).toMillis();
-            SnapshotRetention.collect(store(timelines, timeline), muchLater, Duration.ofMinutes(10));
+            Clock muchLater = Clock.offset(Clock.systemUTC(), Duration.ofDays(1));
+            new Collector(timelines.objects, Duration.ofMinutes(10), muchLater, () -> true)
+                    .collect(timeline.base, muchLater.instant());
             assertTrue(
                     store(timelines, timeline).has(withHalf), "it waits for the transactions that were running then");
             Workload.ask(connection, "SELECT sum(length(filler)) FROM big");

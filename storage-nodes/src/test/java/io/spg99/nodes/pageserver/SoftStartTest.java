@@ -14,11 +14,11 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalSegmentName;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -368,32 +369,29 @@ class SoftStartTest {
                     "CHECKPOINT");
             // A snapshot of what the generation has written so far, as if it had been made long ago.
             RedoWorker worker = timelines.redoWorker(timelines.objects);
-            Manifest second = Awaitility.await("a snapshot with the checkpoint")
+            Awaitility.await("a snapshot with the checkpoint")
                     .atMost(TestTimelines.PATIENCE)
                     .until(
                             () -> worker.advance(timeline.running(timeline.quorumPosition()))
                                     .newest()
                                     .orElseThrow(),
                             made -> made.end().isAfter(first.end()));
-            long muchLater = second.madeAtMillis() + Duration.ofDays(1).toMillis();
-            List<String> deleted = SnapshotRetention.collect(
-                            store(timelines, timeline), muchLater, Duration.ofMinutes(10))
-                    .deleted();
-            assertEquals(List.of(), deleted);
+            collectWithoutHistory(timeline);
+            assertTrue(store(timelines, timeline).has(first));
             assertEquals("150000", Workload.ask(connection, "SELECT count(*) FROM big"));
         }
         timeline.stop();
         Awaitility.await("it says so no more")
                 .atMost(TestTimelines.PATIENCE)
                 .until(() -> timelines.objects.list(holds).isEmpty());
-        long muchLater = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
-        assertEquals(
-                1,
-                SnapshotRetention.collect(store(timelines, timeline), muchLater, Duration.ofMinutes(10))
-                        .deleted()
-                        .stream()
-                        .filter(key -> key.contains("/snapshots/"))
-                        .count());
+        collectWithoutHistory(timeline);
+        assertFalse(store(timelines, timeline).has(first));
+    }
+
+    private static void collectWithoutHistory(TestTimelines.Timeline timeline) throws IOException {
+        Clock muchLater = Clock.offset(Clock.systemUTC(), Duration.ofDays(1));
+        new Collector(timelines.objects, Duration.ofMinutes(10), muchLater, () -> true)
+                .collect(timeline.base, muchLater.instant());
     }
 
     @Test

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Counts what is asked of a store. A read of many ranges is one call, as it is one round trip. */
-final class CountingStore implements ObjectStore {
+public final class CountingStore implements ObjectStore {
 
-    final AtomicLong calls = new AtomicLong();
+    public final AtomicLong calls = new AtomicLong();
     final AtomicLong bytesRead = new AtomicLong();
     final AtomicLong bytesWritten = new AtomicLong();
     final AtomicLong namesListed = new AtomicLong();
@@ -26,7 +26,7 @@ final class CountingStore implements ObjectStore {
 
     private final ObjectStore objects;
 
-    CountingStore(ObjectStore objects) {
+    public CountingStore(ObjectStore objects) {
         this.objects = objects;
     }
 

@@ -14,12 +14,12 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Object storage without a disk, for tests that store thousands of objects. */
-final class MemoryStore implements ObjectStore {
+public final class MemoryStore implements ObjectStore {
 
     private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
 
     /** The stored bytes themselves, so that a test can damage them. */
-    byte[] content(String key) throws FileNotFoundException {
+    public byte[] content(String key) throws FileNotFoundException {
         byte[] content = objects.get(key);
         if (content == null) {
             throw new FileNotFoundException(key);

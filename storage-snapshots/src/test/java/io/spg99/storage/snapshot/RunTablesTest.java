@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -213,12 +214,17 @@ class RunTablesTest {
         store.release(2, pinned);
         snapshot();
         SnapshotRetention.collect(store, newest.madeAtMillis() + 100, Duration.ZERO);
-        Set<String> needed =
-                store.objectsOf(newest).stream().map(StoredObject::key).collect(Collectors.toSet());
-        assertEquals(needed, Set.copyOf(objects.list(store.layers())));
+        assertEquals(3, store.names().size(), "the first and the last two");
+        Set<StoredObject> needed = new HashSet<>();
+        for (String name : store.names()) {
+            needed.addAll(store.objectsOf(store.read(name)));
+        }
+        assertEquals(
+                needed.stream().map(StoredObject::key).collect(Collectors.toSet()),
+                Set.copyOf(objects.list(store.layers())));
         assertEquals(
                 objects.size(store.layers()),
-                store.objectsOf(newest).stream().mapToLong(StoredObject::bytes).sum());
+                needed.stream().mapToLong(StoredObject::bytes).sum());
     }
 
     private Map<String, long[]> copyOfModel() {

@@ -530,29 +530,33 @@ class SnapshotBuilderTest {
 
     @Test
     void givenOldSnapshots_whenCollected_thenOnlyWhatTheKeptOnesNeedIsLeft() throws Exception {
-        Manifest one = next(first(), () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest milestone = next(first(), () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest one = next(milestone, () -> write(data, "base/16384/16385", blocks(20)));
         Manifest two = next(one, () -> overwrite("base/16384/16385", 3, blocks(1)));
-        Manifest three = next(two, () -> write(data, "base/16384/16385", blocks(20)));
-        assertEquals(1, three.layers().size());
+        Manifest spare = next(two, () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest newest = next(spare, () -> write(data, "base/16384/16385", blocks(20)));
+        assertEquals(1, newest.layers().size());
         objects.putIfAbsent(store.layerKey(Layer.name(two.madeAtMillis(), 77)), new byte[] {1});
 
-        // All were made within the retention time, in milliseconds 1001 to 1003.
+        // All were made within the retention time, in milliseconds 1001 to 1005.
         assertEquals(
                 new SnapshotRetention.Collected(List.of(), true),
-                SnapshotRetention.collect(store, 1004, Duration.ofMillis(10)));
-        // The first was replaced in 1002, and needed until then plus the retention time.
-        SnapshotRetention.collect(store, 1013, Duration.ofMillis(10));
-        assertEquals(2, store.names().size());
-        assertEquals(two, store.newestUpTo(two.end()).orElseThrow());
+                SnapshotRetention.collect(store, 1006, Duration.ofMillis(10)));
+        // The second was replaced in 1003, and needed until then plus the retention time.
+        SnapshotRetention.collect(store, 1014, Duration.ofMillis(10));
+        assertEquals(names(milestone, two, spare, newest), store.names());
         SnapshotFile file = two.file("base/16384/16385").orElseThrow();
         new SnapshotReader(store, two, image).read(file, 0, 20, (first, count, bytes, offset) -> {});
         assertFalse(
                 SnapshotRetention.collect(store, 9999, Duration.ofMillis(10)).more());
-        assertEquals(three, store.newest().orElseThrow());
-        assertEquals(1, store.names().size());
-        assertEquals(1, objects.list(store.layers()).size(), "one that was never published is gone, too");
-        hydrate(three);
-        assertRestores(three);
+        assertEquals(names(milestone, spare, newest), store.names());
+        assertEquals(3, objects.list(store.layers()).size(), "one that was never published is gone, too");
+        hydrate(newest);
+        assertRestores(newest);
+    }
+
+    private static List<String> names(Manifest... manifests) {
+        return Stream.of(manifests).map(SnapshotStore::name).toList();
     }
 
     @Test
@@ -573,9 +577,11 @@ class SnapshotBuilderTest {
 
     @Test
     void givenADamagedManifestThatIsHeld_whenCollected_thenManifestsGoOnBeingDeletedAndLayersStay() throws Exception {
-        Manifest one = next(first(), () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest milestone = next(first(), () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest one = next(milestone, () -> write(data, "base/16384/16385", blocks(20)));
         Manifest two = next(one, () -> write(data, "base/16384/16385", blocks(20)));
         Manifest three = next(two, () -> write(data, "base/16384/16385", blocks(20)));
+        Manifest four = next(three, () -> write(data, "base/16384/16385", blocks(20)));
         store.hold(2, two);
         damage(store.manifests(), two);
         damage(store.copies(), two);
@@ -584,13 +590,13 @@ class SnapshotBuilderTest {
                 SnapshotRetention.collect(store, 9999, Duration.ofMillis(10)).deleted();
         String name = SnapshotStore.name(one);
         assertEquals(List.of(store.copies() + name, store.manifests() + name), deleted);
-        assertEquals(3, objects.list(store.layers()).size(), "it cannot be told which ones it names");
+        assertEquals(5, objects.list(store.layers()).size(), "it cannot be told which ones it names");
 
         store.release(2, two);
         SnapshotRetention.collect(store, 9999, Duration.ofMillis(10));
-        assertEquals(List.of(SnapshotStore.name(three)), store.names());
-        assertEquals(1, objects.list(store.copies()).size());
-        assertEquals(1, objects.list(store.layers()).size());
+        assertEquals(names(milestone, three, four), store.names());
+        assertEquals(3, objects.list(store.copies()).size());
+        assertEquals(3, objects.list(store.layers()).size());
     }
 
     private void replace(String key, byte[] content) throws IOException {

@@ -1,0 +1,46 @@
+package io.spg99.verify;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.spg99.testing.rules.Rounds;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Rules H1 to H4 under many orders of events; see docs/internals/history-simulation.md. */
+class HistorySimulationTest {
+
+    @BeforeAll
+    static void quiet() {
+        Seeds.HISTORY.quietLogs();
+    }
+
+    @Test
+    void givenManySeeds_whenTasksCrashAtAnyRequest_thenTheRulesOfHistoryHold() {
+        int seeds = Rounds.of(400, 10_000);
+
+        Seeds.Result result = Seeds.HISTORY.run(1, seeds, done -> {});
+
+        result.failed().ifPresent(seed -> fail(Seeds.HISTORY.explain(seed)));
+        assertEquals(seeds, result.done());
+        List<HistoryVisited> neverVisited = Arrays.stream(HistoryVisited.values())
+                .filter(state -> result.coverage().of(state) == 0)
+                .toList();
+        assertEquals(List.of(), neverVisited, "the simulation no longer reaches these states");
+    }
+
+    @Test
+    void givenASeed_whenItIsRunTwice_thenTheSameHappens() {
+        assertEquals(trace(4711), trace(4711));
+    }
+
+    private static List<String> trace(long seed) {
+        Trace all = Trace.last(Integer.MAX_VALUE);
+        Seeds.HISTORY.run(seed, all);
+        assertTrue(all.lines().size() > 100, "the trace tells what happened");
+        return all.lines();
+    }
+}

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 final class Refusals {
 
-    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(\\w+)\"|\"(to)\"");
+    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(?:from\\.)?(\\w+)\"|\"(to)\"");
     private static final Pattern SETTING =
             Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode|size(?= too))\\b");
     private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");
@@ -37,6 +37,7 @@ final class Refusals {
                 .replace("one of " + Arrays.toString(Size.values()), Size.choices())
                 .replace("field \"profile\"", "the size")
                 .replace("nothing at this path", "nothing of that name")
+                .replace("or null for no expiry", "or never")
                 .replace("use scope account", "leave out --tenant");
         text = ROUTE_ADVICE.matcher(text).replaceFirst("");
         text = FLAG.matcher(text)

@@ -56,8 +56,8 @@ public final class UnixSocket extends Socket {
 
     private static final int BUFFER = 8192;
 
-    /** sizeof(sockaddr_un.sun_path) - 1, in bytes. */
-    private static final int PATH_LIMIT = 107;
+    /** In bytes. Linux and PostgreSQL allow 107, but the JDK refuses a path of that length. */
+    private static final int PATH_LIMIT = 106;
 
     private final Path path;
     private final SocketChannel channel;

@@ -66,7 +66,11 @@ final class PlatformParent implements Parent {
         JsonNode made = accepted(
                 api.post(list, "{\"name\": \"%s\", \"from\": {\"database\": \"%s\"}}".formatted(branch, name)));
         if (isCreating(made)) {
-            api.awaitDatabase(tenant, branch, LIMIT, database -> !isCreating(database));
+            JsonNode later = api.awaitDatabase(
+                    tenant, branch, LIMIT, database -> !isCreating(database) || database.hasNonNull("last_error"));
+            if (later.hasNonNull("last_error")) {
+                throw new IllegalStateException("the branch failed: " + later.path("last_error"));
+            }
         }
         return made;
     }

@@ -2,7 +2,6 @@
 
 import { html, nothing, render } from 'lit-html';
 import { get, onLoggedOut, post, remove } from './api.js';
-import { ActivityPage } from './activity.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from './databases.js';
 import { openFinder } from './finder.js';
@@ -58,7 +57,7 @@ function pageFor() {
     case 'page_reads':
       return new LaterPage(async () => new (await import('./storage.js')).StoragePage());
     case 'activity':
-      return new ActivityPage();
+      return new LaterPage(async () => new (await import('./activity.js')).ActivityPage());
     default:
       return tenant && name ? new DatabasePage(tenant, name, part, query) : new DatabasesPage(query);
   }

@@ -5,7 +5,7 @@ import { addressOf, get } from './api.js';
 import { count, moment } from './format.js';
 import { familyOf, shortened } from './lineage.js';
 import * as live from './live.js';
-import { branchTagsView, depthClass, stateView, update, valueOf, why } from './ui.js';
+import { branchTagsView, depthClass, shownState, stateView, update, valueOf, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -52,7 +52,8 @@ export class BranchTree {
     if (kind !== live.MISSED && (tenant !== this.tenant || kind === 'scale_state')) {
       return;
     }
-    if (kind === 'state' && from !== 'creating' && !['creating', 'deleted'].includes(to)) {
+    const isRestoring = this.databases.some((one) => one.name === name && one.restoring);
+    if (kind === 'state' && !isRestoring && from !== 'creating' && !['creating', 'deleted'].includes(to)) {
       this.databases = this.databases.map((one) => (one.name === name ? { ...one, state: to } : one));
       update();
     } else {
@@ -118,7 +119,7 @@ export class BranchTree {
               ${database.branched_at ? html`<small>${t('as_of', { moment: moment(database.branched_at) })}</small>` : nothing}`
           : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`}
       </div>
-      ${database ? stateView(database.state) : nothing}
+      ${database ? stateView(shownState(database)) : nothing}
     </li>`;
   }
 }

@@ -12,7 +12,7 @@ import * as live from './live.js';
 import { localText, parseExpiry } from './moments.js';
 import { PROFILES, profileSize, profileText } from './profiles.js';
 import { may } from './rights.js';
-import { ask, attempt, branchTagsView, copyButton, emptyView, failedView, loadingView, Refusal, say, stateView, update } from './ui.js';
+import { ask, attempt, branchTagsView, copyButton, emptyView, failedView, loadingView, Refusal, say, shownState, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -272,7 +272,7 @@ export class DatabasePage {
         (name) =>
           html`<a href=${name ? `${here}/${name}` : here} aria-current=${name === this.partName ? 'page' : nothing}>${t(name || 'overview')}</a>`,
       )}
-      ${this.part ? stateView(database.state) : nothing}
+      ${this.part ? stateView(shownState(database)) : nothing}
     </div>`;
   }
 
@@ -288,13 +288,13 @@ export class DatabasePage {
   /** @param {Database} database */
   stateView(database) {
     const hint =
-      database.state !== 'ready'
-        ? t(`h_${database.state}`)
+      shownState(database) !== 'ready'
+        ? t(`h_${shownState(database)}`)
         : database.idle_timeout === 'never'
           ? t('h_ready_never')
           : t('h_ready', { idle: database.idle_timeout });
     return html`<section class="card now" aria-live="polite">
-      <p>${stateView(database.state)} <span>${hint}</span></p>
+      <p>${stateView(shownState(database))} <span>${hint}</span></p>
       ${this.phasesView(database)}
       ${database.last_error && database.state === 'error' ? html`<p class="problem">${database.last_error}</p>` : nothing}
       <dl class="figures">

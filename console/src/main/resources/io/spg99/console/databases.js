@@ -9,7 +9,7 @@ import { nested } from './lineage.js';
 import * as live from './live.js';
 import { PROFILES, profileText } from './profiles.js';
 import { may } from './rights.js';
-import { branchTagsView, depthClass, emptyView, failedView, loadingView, stateView, update } from './ui.js';
+import { branchTagsView, depthClass, emptyView, failedView, loadingView, shownState, stateView, update } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -234,7 +234,7 @@ export class DatabasesPage {
           ${parent ? html`<small>${t(isGone(parent_id) ? 'branch_of_deleted' : 'branch_of', database)}</small>` : nothing} ${branchTagsView(database)}
         </div>
       </td>
-      <td>${stateView(database.state)}</td>
+      <td>${stateView(shownState(database))}</td>
       <td>
         ${database.current_profile}${database.target_profile === database.current_profile ? nothing : html` → ${database.target_profile}`}
       </td>

@@ -14,6 +14,9 @@ const VALUES = { true: 'on', false: 'off' };
 /** What an operation is called if it copies another database. @type {Record<string, string>} */
 const FROM_ANOTHER = { createDatabase: 'createBranch', restoreDatabase: 'resetDatabase' };
 
+/** How the server's reason for a change shows its cause. @type {Record<string, RegExp>} */
+const CAUSES = { idle: /\bidle\b/i, autoscaler: /\bautoscaler\b/i, restore: /\brestored?\b|^(reset|recovery) to/i, expiry: /\bexpired\b/i };
+
 const TIME = /^\d{4}-\d\d-\d\dT/;
 
 /**
@@ -30,7 +33,7 @@ export function happeningView(event, named) {
 /** @param {Happening} event @param {boolean} named */
 function operationView(event, named) {
   const about = named ? [event.tenant, event.name].filter(Boolean).join(' / ') : event.name;
-  const source = typeof event.from === 'object' ? event.from : undefined;
+  const { source } = event;
   const operation = (source && source.database !== event.name && FROM_ANOTHER[event.operation ?? '']) || event.operation;
   return html`<b>${event.by}</b> ${t(`o_${operation}`)} <b>${about}</b>
     <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)} ${source ? sourceView(source) : nothing}`;
@@ -48,9 +51,14 @@ function settingView({ setting, from, to }) {
   return html`<span class="change">${t(setting)}: ${text(from)} → <b>${text(to)}</b></span>`;
 }
 
+/** @param {string} [reason] */
+function causeOf(reason = '') {
+  return Object.keys(CAUSES).find((cause) => CAUSES[cause].test(reason));
+}
+
 /** The server's reason is English, so the kind of the change says in the user's language what happened. @param {Happening} event */
 function reasonView({ from, to, reason = '' }) {
-  const cause = /\b(idle\b|autoscaler\b|restor|expir)/i.exec(reason)?.[1].toLowerCase();
+  const cause = causeOf(reason);
   const word = [`why_${to}_${cause}`, `why_${from}_${to}`, `why_${to}`].find(hasText);
   return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${reason}</small></span>`;
 }
@@ -59,7 +67,8 @@ function reasonView({ from, to, reason = '' }) {
 function changeView(event, named) {
   const name = named ? html`<b>${event.tenant} / ${event.name}</b> ` : nothing;
   if (event.kind === 'state') {
-    return html`${name}${stateView(event.to ?? '')} ${reasonView(event)}`;
+    const state = event.to === 'creating' && causeOf(event.reason) === 'restore' ? 'restoring' : (event.to ?? '');
+    return html`${name}${stateView(state)} ${reasonView(event)}`;
   }
   const phase = event.to === 'STEADY' ? t('profile') : t(`p_${event.to}`);
   return html`${name}${phase} ${reasonView(event)}`;

@@ -120,7 +120,8 @@ export class Timeline {
     const onInput = (/** @type {Event} */ event) => {
       const step = Number(valueOf(event));
       const second = Math.round((range.from + ((range.to - range.from) * step) / STEPS) / 1000) * 1000;
-      const picked = step === STEPS && !this.range ? NOW : momentAt(Math.ceil(Math.max(range.from, Math.min(second, range.to))));
+      // The window begins at a time that has a finer fraction than a Date, so its first millisecond may be outside.
+      const picked = step === STEPS && !this.range ? NOW : momentAt(Math.ceil(Math.max(range.from + 1, Math.min(second, range.to))));
       this.slid = { step, at: picked.at };
       this.choose(picked);
     };

@@ -97,12 +97,13 @@
  * @property {string | null} [tenant]
  * @property {string | null} [name]
  * @property {string} [database_id]
- * @property {string | Source} [from] the earlier state; of an operation, what a branch or a restore was made from
+ * @property {string} [from]
  * @property {string} [to]
  * @property {string} [reason]
  * @property {string} [operation]
  * @property {string} [by]
  * @property {string} [via]
+ * @property {Source} [source] what a branch or a restore was made from
  * @property {{setting: string, from: string, to: string}[]} [changes]
  */
 

@@ -204,6 +204,11 @@ export function copyButton(text) {
   return html`<button type="button" class="quiet small copy" @click=${() => attempt(copy)}>${t('copy')}</button>`;
 }
 
+/** During a restore, a database passes through the state "creating". @param {import('./types.js').Database} database */
+export function shownState({ state, restoring }) {
+  return restoring && state !== 'deleting' ? 'restoring' : state;
+}
+
 /** @param {string} state of a database */
 export function stateView(state) {
   return html`<span class="state ${state}" title=${state}><i aria-hidden="true"></i>${t(`s_${state}`)}</span>`;

@@ -126,7 +126,8 @@ final class Creation {
             return abandon.apply(reason);
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {
-            return Step.go("timeline created", this::onCreated, new TimelineCreated(now));
+            String reason = database.timelines().replacedAt().isPresent() ? "timeline restored" : "timeline created";
+            return Step.go(reason, this::onCreated, new TimelineCreated(now));
         }
         return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
     }

@@ -347,16 +347,20 @@ class ConsolePagesIT {
         String countRows = "SELECT count(*) || ' sales' FROM " + NASTY_NAME;
         shop.sql("CREATE TABLE " + NASTY_NAME + " AS SELECT generate_series(1, 5000) AS id");
         shop.sql("DELETE FROM " + NASTY_NAME);
-        shop.open("sql");
-        shop.type(countRows);
-        browser.click(".sql button:enabled", "Run");
-        browser.see(".sql td", "0 sales");
-
-        browser.click(".tabs a", "History");
+        dev.api().post("/v2/tenants/demo/dbs/shop/stop", "");
+        shop.open("history");
+        browser.see(".tabs .state", "Asleep");
         browser.write("input[name=at]", "2001-02-03 07:05 +03");
         browser.see("#chosen", "2001-02-03 04:05:00 UTC");
         browser.see("#chosen .problem", "outside the history");
         browser.see(".commits li", "deleted 5,000 rows from public.\"<img src=x");
+        assertEquals("stopped", dev.api().database("demo", "shop").path("state").asText(), "History wakes nothing");
+
+        browser.click(".tabs a", "SQL");
+        shop.type(countRows);
+        browser.click(".sql button:enabled", "Run");
+        browser.see(".sql td", "0 sales");
+        browser.click(".tabs a", "History");
         browser.click(".commits button", "Just before this");
         browser.see("#chosen", "deleted 5,000 rows");
         browser.see(".mark.commit[aria-pressed=true]", "");
@@ -390,6 +394,7 @@ class ConsolePagesIT {
         browser.click("button", "Show password");
         browser.see("button", "Hide password");
         assertFalse(browser.text(".connect pre").contains(dev.password()), "a branch has its own password");
+        browser.see(".happenings li", "created the branch trial");
         List<String> complaints = browser.complaints();
         // A request for the preview can be under way when it is discarded.
         complaints.removeIf(complaint -> complaint.contains("/dbs/shop_preview_"));

@@ -41,11 +41,20 @@ public final class LocalObjectStore implements ObjectStore {
 
     /** @throws IOException if the directory cannot be created or written */
     public LocalObjectStore(Path root) throws IOException {
-        this.root = root.toAbsolutePath().normalize();
-        this.temporary = this.root.resolve(TEMPORARY);
+        this(root.toAbsolutePath().normalize(), TEMPORARY);
         DurableFiles.createDirectories(temporary);
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
         removeAbandoned();
+    }
+
+    private LocalObjectStore(Path root, String temporary) {
+        this.root = root;
+        this.temporary = root.resolve(temporary);
+    }
+
+    /** Opens a directory without creating or cleaning anything in it. One that does not exist has no objects. */
+    public static LocalObjectStore forReading(Path root) {
+        return new LocalObjectStore(root.toAbsolutePath().normalize(), TEMPORARY);
     }
 
     private void removeAbandoned() throws IOException {
@@ -91,7 +100,7 @@ public final class LocalObjectStore implements ObjectStore {
         Path target = path(key);
         Path directory = parent(target);
         if (Files.exists(target)) {
-            DurableFiles.syncDirectory(directory);
+            syncUnlessRemoved(directory);
             return false;
         }
         Path file = temporary.resolve(UUID.randomUUID().toString());
@@ -114,7 +123,8 @@ public final class LocalObjectStore implements ObjectStore {
                 // Also when somebody else was first: what we say exists must be durable.
                 DurableFiles.syncDirectory(directory);
                 return created;
-            } catch (NoSuchFileException e) {
+            } catch (NoSuchFileException | FileAlreadyExistsException e) {
+                // The second one is for a directory that another caller made and that is gone again.
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -213,6 +223,18 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     @Override
+    public List<String> listDirectories(String prefix) throws IOException {
+        try (Stream<Path> entries = Files.list(path(prefix.substring(0, prefix.length() - 1)))) {
+            return entries.filter(Files::isDirectory)
+                    .map(entry -> String.valueOf(entry.getFileName()))
+                    .sorted()
+                    .toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+    }
+
+    @Override
     public long size(String prefix) throws IOException {
         long bytes = 0;
         for (String key : list(prefix)) {
@@ -229,8 +251,16 @@ public final class LocalObjectStore implements ObjectStore {
     public void delete(String key) throws IOException {
         Path file = path(key);
         if (Files.deleteIfExists(file)) {
-            DurableFiles.syncDirectory(parent(file));
+            syncUnlessRemoved(parent(file));
             removeIfEmpty(parent(file));
+        }
+    }
+
+    private static void syncUnlessRemoved(Path directory) throws IOException {
+        try {
+            DurableFiles.syncDirectory(directory);
+        } catch (NoSuchFileException e) {
+            // Another caller has deleted its last object, and synced it before it removed it.
         }
     }
 

@@ -87,8 +87,7 @@ final class StorageBench extends Benchmark {
         }
         stop(dev);
         report(dev, "updated");
-        // What was replaced is kept for a while, and goes then by itself.
-        awaitOneSnapshot(dev);
+        dropHistory(dev);
         double ratio = report(dev, "merged");
         System.out.printf(
                 "%d MB, %d updates: object storage holds %.2f times the compressed live data, WAL aside%n",
@@ -114,11 +113,18 @@ final class StorageBench extends Benchmark {
         return new TimelineId(database.path("timeline_id").asText());
     }
 
-    private static void awaitOneSnapshot(DevProcess dev) throws IOException, InterruptedException {
+    /** Returns when only the newest snapshot is left, and perhaps the one before it as a spare. */
+    private static void dropHistory(DevProcess dev) throws IOException, InterruptedException {
+        String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
+        int status =
+                dev.api().call("PATCH", path, "{\"history_retention\":\"0\"}").status();
+        if (status >= 300) {
+            throw new IllegalStateException("the retention was not changed: status=" + status);
+        }
         ObjectStore objects = new LocalObjectStore(dev.data().resolve("objects"));
         String snapshots = "timelines/" + timeline(dev) + "/snapshots/";
         long limit = System.nanoTime() + RETENTION.multipliedBy(6).toNanos();
-        while (objects.list(snapshots).size() > 1) {
+        while (objects.list(snapshots).size() > 2) {
             if (System.nanoTime() > limit) {
                 throw new IllegalStateException("nothing was deleted that was replaced: " + objects.list(snapshots));
             }

@@ -67,8 +67,8 @@ public final class Collector {
     }
 
     /**
-     * Keeps what is needed to cut the timeline at {@code keepFrom} and at any later time. {@link Retained#again} assumes
-     * that the window keeps its length, which is the time from {@code keepFrom} to now.
+     * Keeps what is needed to cut the timeline at {@code keepFrom} and at any later time. {@link Retained#again}
+     * assumes that the window keeps its length, which is the time from {@code keepFrom} to now.
      */
     public Retained collect(TimelineBase base, Instant keepFrom) throws IOException {
         TimelineId timeline = base.timeline();
@@ -226,7 +226,7 @@ public final class Collector {
         }
     }
 
-    /** Deletes what can go whatever the timeline's window is. Returns the foreign objects it needs, if that is known. */
+    /** Deletes what can go under any window. Returns the foreign objects that the timeline needs, if they are known. */
     private Optional<Set<String>> reclaim(TimelineId timeline) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);
         if (pins.isDeleted(timeline)) {

@@ -22,9 +22,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
@@ -92,7 +92,7 @@ public final class HistoryChecker {
     }
 
     private List<String> missingLayers(TimelineId timeline, List<Head> manifests) throws IOException {
-        SortedSet<String> keys = new TreeSet<>();
+        NavigableSet<String> keys = new TreeSet<>();
         manifests.forEach(head -> head.objects().stream().map(StoredObject::key).forEach(keys::add));
         List<String> gaps = new ArrayList<>();
         Set<String> existing = new HashSet<>();

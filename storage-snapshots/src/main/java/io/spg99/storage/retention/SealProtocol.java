@@ -132,7 +132,8 @@ public final class SealProtocol {
     }
 
     /** Returns the origin that has won. */
-    private Origin make(Replay replay, Future<WalArchive.End> archived, List<String> listed) throws IOException {
+    private Origin make(Replay replay, Future<WalArchive.End> firstEnd, List<String> listed) throws IOException {
+        Future<WalArchive.End> archived = firstEnd;
         List<String> names = listed;
         for (int choice = 0; choice < MOST_CHOICES; choice++) {
             // Finding the archive's end takes several round trips, and a manifest is rarely beyond it.
@@ -151,7 +152,11 @@ public final class SealProtocol {
             }
             List<String> before = names;
             names = sourceSnapshots.names();
-            if (start.isEmpty() && names.equals(before)) {
+            // After a stall, the only manifests that are left may lie beyond the end that was found before it.
+            archived = start(() -> archive.end(source));
+            if (start.isEmpty()
+                    && names.equals(before)
+                    && upToCut(Blocking.await(archived)).end().equals(wal.end())) {
                 throw notInHistory();
             }
         }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * parents/&lt;child&gt;/&lt;parent&gt;                         empty; lets the child's deletion find its pins
  * timelines/&lt;parent&gt;/pins/&lt;child&gt;-seal-&lt;attempt&gt;      what one attempt of the seal reads
- * timelines/&lt;parent&gt;/pins/&lt;child&gt;-only-&lt;count&gt;-&lt;hash&gt; a limit: the child needs no WAL, and only these objects
+ * timelines/&lt;parent&gt;/pins/&lt;child&gt;-only-&lt;count&gt;-&lt;hash&gt; a limit: only these, and no WAL
  * timelines/&lt;parent&gt;/trimmed                         empty; the WAL after the base image may be deleted
  * deleted/&lt;timeline&gt;                                 the timeline is deleted
  * </pre>

@@ -105,6 +105,8 @@ final class HistorySimulation {
             scheduler.at(null, scheduler.between(0, busy), this::act);
         }
         runAll();
+        // A Pageserver repeats a snapshot until it succeeds. Without any manifest, no layer is ever deleted.
+        live.forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
         long quietEnd = scheduler.now() + QUIET.toMillis() * Scheduler.MILLI;
         live.forEach(timeline -> scheduler.at(null, upgradedAt, () -> collectWhenDue(timeline, quietEnd)));
         directlyAfter(upgradedAt, () -> any(pageservers).sweep());

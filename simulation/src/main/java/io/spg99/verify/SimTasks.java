@@ -77,7 +77,10 @@ final class SimTasks implements SimBucket.Faults {
      * the real code makes: such a put follows its check within the grace period.
      */
     void hurry() {
-        task().brief = true;
+        Task task = current();
+        if (task != null) {
+            task.brief = true;
+        }
     }
 
     /** Like {@link #hurry}, from the moment at which the running task lists this prefix. */

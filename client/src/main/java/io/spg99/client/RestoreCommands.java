@@ -116,7 +116,7 @@ final class RestoreCommands {
     private static void replace(Call call, Json before, Kind kind, Function<Json, String> target, Json body) {
         DatabaseName name = call.database();
         String undo = howToUndo(name, before);
-        call.confirm("%s %s on %s %s? Its open transactions fail. %s"
+        call.confirm("%s %s on %s %s? Its open transactions can fail. %s"
                 .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, before, accepted);

@@ -109,7 +109,7 @@ class HistoryCommandsTest {
             db branch acme/older preview            | 1 | is too old for 'spg99 db branch'
             db restore acme/shop                    | 2 | either --at MOMENT or --undo
             db restore acme/shop --undo --at 1h     | 2 | either --at MOMENT or --undo
-            db restore acme/shop --at 2026-12-26    | 2 | to 2026-12-26 00:00:00 UTC? Its open transactions fail.
+            db restore acme/shop --at 2026-12-26    | 2 | to 2026-12-26 00:00:00 UTC? Its open transactions can fail.
             db restore acme/shop --at 0/300         | 2 | 'spg99 db restore acme/shop --undo' undoes this within 1d.
             db restore acme/shop --undo             | 2 | before the restore of 2026-12-26 13:00:00 UTC?
             db reset acme/preview                   | 2 | to acme/shop as of now?

@@ -2,7 +2,7 @@
 
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
-import { askToDelete, branch, canStop, canWake, scale, stop, wake } from './actions.js';
+import { askToDelete, branch, canStop, canWake, stop, wake } from './actions.js';
 import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { ago, count, moment, size } from './format.js';

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
@@ -112,6 +113,27 @@ class SystemDatabaseIT {
         }
         try (DevProcess dev = DevProcess.start(data)) {
             assertAllIsThere(dev);
+        }
+    }
+
+    @Test
+    @LongRunning
+    void givenADirectoryOfFormatOne_whenItIsBranchedAndRecoveredFromItsBucket_thenEverythingIsThere() throws Exception {
+        EarlierData.unpack(data);
+        BucketRecovery recovery = new BucketRecovery(data);
+        try (DevProcess dev = DevProcess.start(data)) {
+            BucketRecovery.branch(dev, "app", "preview");
+            BucketRecovery.awaitArchived(dev, "acme", "shop");
+            recovery.backUpKeys();
+            recovery.awaitCheck("demo/preview");
+            recovery.destroy(dev);
+        }
+        recovery.recover("--yes", "--force");
+        try (DevProcess dev = DevProcess.start(data)) {
+            assertAllIsThere(dev);
+            assertEquals(
+                    EarlierData.ROWS,
+                    number(dev.jdbcUrl("preview"), dev.user(), dev.password(), "SELECT count(*) FROM old"));
         }
     }
 

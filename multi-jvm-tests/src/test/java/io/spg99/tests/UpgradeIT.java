@@ -1,8 +1,10 @@
 package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
@@ -51,6 +53,35 @@ class UpgradeIT {
             stopped.at(old.jdbcUrl("stopped")).verify();
             killed.at(old.jdbcUrl("killed")).verify();
             later.at(old.jdbcUrl("later")).verify();
+        }
+    }
+
+    @Test
+    @LongRunning
+    void givenADirectoryOfThePreviousRelease_whenItIsBranchedAndRecoveredFromItsBucket_thenEveryCommitIsThere()
+            throws Exception {
+        String previous = InstalledTools.previousRelease();
+        Path data = directory.resolve("data");
+        BucketRecovery recovery = new BucketRecovery(data);
+        Ledger ledger;
+        try (DevProcess old = DevProcess.startOtherBuild(previous, data)) {
+            ledger = fill(old, "killed");
+            old.kill();
+        }
+        recovery.backUpKeys();
+        // That release has archived no WAL of so young a catalog.
+        Exit early = Exit.of(recovery.startRecover("--check"));
+        assertTrue(early.code() == 1 && early.output().contains("Earlier releases"), early.output());
+        try (DevProcess dev = DevProcess.start(data)) {
+            BucketRecovery.branch(dev, "killed", "preview");
+            recovery.awaitCheck("demo/preview");
+            recovery.destroy(dev);
+        }
+        recovery.recover("--yes", "--force");
+        Exit.assertRefused(DevProcess.launchOtherBuild(previous, data), "another version");
+        try (DevProcess dev = DevProcess.start(data)) {
+            ledger.at(dev.jdbcUrl("killed")).verify();
+            ledger.at(dev.jdbcUrl("preview")).verify();
         }
     }
 

@@ -49,7 +49,12 @@ public final class DevProcess implements AutoCloseable {
 
     /** Starts the {@code dev} of another build, whose jars are on {@code classPath}. */
     public static DevProcess startOtherBuild(String classPath, Path data) throws IOException {
-        return ready(JavaProcess.start(List.of(), classPath, List.of("-Xmx1g"), command(data)), data);
+        return ready(launchOtherBuild(classPath, data), data);
+    }
+
+    /** The same without waiting. */
+    public static Process launchOtherBuild(String classPath, Path data) throws IOException {
+        return JavaProcess.start(List.of(), classPath, List.of("-Xmx1g"), command(data));
     }
 
     /** Waits until a process that {@link #launch} started says that it is ready. */

@@ -47,9 +47,6 @@ final class Workspace implements AutoCloseable {
     private final ObjectStore bucket;
     private final BaseImages images;
 
-    /** Ctrl-C must not leave copies of databases behind. */
-    private final Thread cleanup = Thread.ofPlatform().unstarted(this::delete);
-
     private Workspace(Path root, OsUser user, Config config, ObjectStore bucket) throws IOException {
         this.root = root;
         this.user = user;
@@ -79,7 +76,8 @@ final class Workspace implements AutoCloseable {
             // PostgreSQL's user passes through. All data is in private directories below it.
             Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
             Workspace workspace = new Workspace(root, user, config, bucket);
-            Runtime.getRuntime().addShutdownHook(workspace.cleanup);
+            // Ctrl-C must not leave copies of databases behind.
+            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(workspace::close));
             return workspace;
         } catch (IOException | RuntimeException e) {
             FileTree.delete(root);
@@ -155,18 +153,17 @@ final class Workspace implements AutoCloseable {
         return user;
     }
 
-    private void delete() {
+    @Override
+    public synchronized void close() {
+        if (!Files.exists(root)) {
+            return;
+        }
         images.close();
         try {
-            FileTree.delete(root);
+            // A seal that is still running must lose all its files at once, and not store a part of them.
+            FileTree.delete(Files.move(root, root.resolveSibling(root.getFileName() + "-deleted")));
         } catch (IOException e) {
             LOG.warn("cannot delete a temporary directory: directory={}", root, e);
         }
-    }
-
-    @Override
-    public void close() {
-        delete();
-        Runtime.getRuntime().removeShutdownHook(cleanup);
     }
 }

@@ -78,6 +78,8 @@ final class LedgerHistory {
     List<String> anomalies(Collection<Transfer> rows, Map<Integer, Long> balances, long opening, long from, long to) {
         List<String> anomalies = new ArrayList<>();
         Set<String> found = new HashSet<>();
+        // The rows are a prefix of the commits: what was acknowledged before one of them was asked for is there too.
+        long complete = from;
         for (Transfer row : rows) {
             Known known = transfers.get(row.id());
             if (!found.add(row.id())) {
@@ -90,11 +92,13 @@ final class LedgerHistory {
                 anomalies.add("refused, and there all the same: " + row);
             } else if (known.asked() > to) {
                 anomalies.add("asked for after the moment: " + row);
+            } else {
+                complete = Math.max(complete, known.asked());
             }
         }
         for (Known known : transfers.values()) {
             if (known.outcome() == Outcome.ACKNOWLEDGED
-                    && known.answered() < from
+                    && known.answered() < complete
                     && !found.contains(known.transfer().id())) {
                 anomalies.add("acknowledged and lost: " + known.transfer());
             }

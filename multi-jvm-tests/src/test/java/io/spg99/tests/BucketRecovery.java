@@ -1,0 +1,106 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.JavaProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+
+/** Runs {@code spg99 backup keys} and {@code spg99 recover} on a {@code dev} platform, whose keys go beside it. */
+record BucketRecovery(Path data) {
+
+    private Path keys() {
+        return data.resolveSibling("platform.keys");
+    }
+
+    private Path passphrase() {
+        return data.resolveSibling("passphrase");
+    }
+
+    private Process start(List<String> command, String... options) throws IOException {
+        List<String> words = new ArrayList<>(command);
+        words.addAll(List.of(
+                "--data", data.toString(), "--passphrase-file", passphrase().toString()));
+        words.addAll(List.of(options));
+        return JavaProcess.start(List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
+    }
+
+    void backUpKeys() throws IOException, InterruptedException {
+        Files.writeString(passphrase(), "correct horse battery staple\n");
+        succeed(start(List.of("backup", "keys", keys().toString())));
+    }
+
+    Process startRecover(String... options) throws IOException {
+        return start(List.of("recover", "--keys", keys().toString()), options);
+    }
+
+    /** Returns the report. */
+    String recover(String... options) throws IOException, InterruptedException {
+        return succeed(startRecover(options));
+    }
+
+    private static String succeed(Process process) throws IOException, InterruptedException {
+        Exit exit = Exit.of(process);
+        assertEquals(0, exit.code(), exit.output());
+        return exit.output();
+    }
+
+    /** Waits until a check finds this text in its report, which shows that the bucket has the catalog up to there. */
+    String awaitCheck(String text, String... options) {
+        String[] check = Stream.concat(Stream.of("--check"), Stream.of(options)).toArray(String[]::new);
+        return Awaitility.await("a report with " + text)
+                .atMost(Limits.HANG)
+                .until(() -> recover(check), report -> report.contains(text));
+    }
+
+    /** Waits until the bucket has all commits that a stopped or a busy database has acknowledged by now. */
+    static void awaitArchived(DevProcess dev, String tenant, String database) {
+        Instant now = Instant.now();
+        dev.api()
+                .awaitDatabase(
+                        tenant,
+                        database,
+                        Limits.HANG,
+                        view -> view.hasNonNull("archived_at")
+                                && (view.path("state").asText().equals("stopped")
+                                        ? view.path("archived_lsn").equals(view.path("wal_lsn"))
+                                                && view.path("archive_lag_seconds")
+                                                                .asInt(-1)
+                                                        == 0
+                                        : Instant.parse(view.path("archived_at").asText())
+                                                .isAfter(now)));
+    }
+
+    /** Branches a database of the demo tenant, and waits until the branch exists. */
+    static void branch(DevProcess dev, String parent, String name) {
+        String json = "{\"name\":\"%s\",\"from\":{\"database\":\"%s\"}}".formatted(name, parent);
+        ApiClient.Answer answer = dev.api().post("/v2/tenants/demo/dbs", json);
+        assertEquals(201, answer.status(), answer::toString);
+        dev.api()
+                .awaitDatabase(
+                        "demo",
+                        name,
+                        Limits.HANG,
+                        view -> !view.path("state").asText().equals("creating"));
+    }
+
+    /** Kills the platform, and deletes everything but its bucket. */
+    void destroy(DevProcess dev) throws IOException {
+        dev.kill();
+        try (Stream<Path> parts = Files.list(data)) {
+            for (Path part : parts.filter(path -> !path.endsWith("objects")).toList()) {
+                // PostgreSQL's processes may be writing their last files.
+                Awaitility.await().atMost(Limits.HANG).ignoreExceptions().untilAsserted(() -> FileTree.delete(part));
+            }
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LiveTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A {@code dev} platform comes back from its bucket and its key file. {@code ThreeMachinesIT} recovers a cluster. */
+@Slow
+class RecoveryIT {
+
+    private static final String DATABASES = "/v2/tenants/demo/dbs";
+
+    private static final Duration MOST_LOST = Duration.ofSeconds(15);
+
+    private Path directory;
+    private Path data;
+    private BucketRecovery recovery;
+
+    @BeforeEach
+    void makeDirectory() throws IOException {
+        directory = DevProcess.temporaryDirectory();
+        data = directory.resolve("data");
+        recovery = new BucketRecovery(data);
+    }
+
+    @AfterEach
+    void removeDirectory() throws IOException {
+        FileTree.delete(directory);
+    }
+
+    private static JsonNode create(DevProcess dev, String path, String json) {
+        ApiClient.Answer answer = dev.api().post(path, json);
+        assertEquals(201, answer.status(), answer::toString);
+        return answer.body();
+    }
+
+    private static String sql(DevProcess dev, String database, String sql) throws SQLException {
+        return sql(dev.jdbcUrl(database), dev.user(), dev.password(), sql);
+    }
+
+    /** Returns the first value of the first statement's result, if it has one. */
+    private static String sql(String url, String user, String password, String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url, user, password);
+                Statement statement = connection.createStatement()) {
+            if (!statement.execute(sql)) {
+                return "";
+            }
+            try (ResultSet row = statement.getResultSet()) {
+                row.next();
+                return row.getString(1);
+            }
+        }
+    }
+
+    private static void assertRecoverable(String report, String database) {
+        String row = "(?m)^demo/" + database + " +\\d{4}-\\d\\d-\\d\\d [0-9:.]{12} +[0-9A-F]+/[0-9A-F]+ +ok$";
+        assertTrue(Pattern.compile(row).matcher(report).find(), report);
+    }
+
+    private List<Path> objects() throws IOException {
+        return LiveTree.paths(data.resolve("objects")).stream().sorted().toList();
+    }
+
+    @Test
+    void givenOnlyTheBucketAndTheKeys_whenRecovered_thenEverythingIsThereButTheLastSeconds() throws Exception {
+        Ledger ledger;
+        long safe;
+        Instant beforeDelete;
+        JsonNode key;
+        JsonNode branch;
+        String authority;
+        String password;
+        try (DevProcess dev = DevProcess.start(data)) {
+            password = dev.password();
+            authority = Files.readString(Path.of(dev.get("gateway_ca")));
+            create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
+            key = create(dev, "/v2/keys", "{\"name\":\"deploy\"}");
+            create(dev, DATABASES, "{\"name\":\"unused\"}");
+            create(dev, DATABASES, "{\"name\":\"asleep\"}");
+            sql(dev, "asleep", "CREATE TABLE t AS SELECT 7 AS x; CREATE ROLE clerk LOGIN PASSWORD 'pencil'");
+            BucketRecovery.branch(dev, "asleep", "preview");
+            branch = dev.api().get(DATABASES + "/preview/credentials").body();
+            sql(dev, "preview", "UPDATE t SET x = 8");
+            beforeDelete = Instant.now();
+            sql(dev, "asleep", "DELETE FROM t");
+            dev.api().stop("demo", "asleep");
+            dev.api().stop("demo", "preview");
+            ledger = new Ledger(dev.jdbcUrl(), dev.user(), password).thinking(Duration.ofMillis(25));
+            ledger.createTable();
+            ledger.start(2);
+            // The bucket has all the above once its catalog has this.
+            create(dev, DATABASES, "{\"name\":\"last\"}");
+            recovery.backUpKeys();
+
+            String checked = recovery.awaitCheck("demo/last");
+
+            assertTrue(checked.contains("The check passed"), checked);
+            assertFalse(Files.exists(
+                    data.resolve("objects/system").resolve(platform()).resolve("recoveries")));
+            BucketRecovery.awaitArchived(dev, "demo", "asleep");
+            BucketRecovery.awaitArchived(dev, "demo", "preview");
+            safe = ledger.mark();
+            long marked = System.nanoTime();
+            BucketRecovery.awaitArchived(dev, "demo", "app");
+            assertTrue(Duration.ofNanos(System.nanoTime() - marked).compareTo(MOST_LOST) < 0);
+            recovery.destroy(dev);
+            ledger.stop();
+        }
+
+        String report = recovery.recover("--yes", "--force");
+
+        List.of("app", "asleep", "preview").forEach(database -> assertRecoverable(report, database));
+        assertFalse(report.contains("does not know"), report);
+        try (DevProcess dev = DevProcess.start(data)) {
+            assertEquals(password, dev.password());
+            assertEquals(authority, Files.readString(Path.of(dev.get("gateway_ca"))));
+            ApiClient withKey =
+                    new ApiClient(dev.get("api_url"), key.path("secret").asText());
+            assertEquals(200, withKey.get("/v2/tenants/acme").status());
+            ledger.verify(dev.jdbcUrl(), safe, Long.MAX_VALUE);
+            assertEquals("clerk", sql(dev.jdbcUrl("asleep"), "clerk", "pencil", "SELECT current_user"));
+            assertEquals("0", sql(dev, "asleep", "SELECT count(*) FROM t"));
+            assertEquals(
+                    "8",
+                    sql(
+                            dev.jdbcUrl("preview"),
+                            branch.path("pg_user").asText(),
+                            branch.path("pg_password").asText(),
+                            "SELECT x FROM t"));
+            ApiClient.Answer restored =
+                    dev.api().post(DATABASES + "/asleep/restore", "{\"at\":\"" + beforeDelete + "\"}");
+            assertEquals(202, restored.status(), restored::toString);
+            dev.api()
+                    .awaitDatabase(
+                            "demo",
+                            "asleep",
+                            Limits.HANG,
+                            view -> !view.path("restoring").asBoolean());
+            assertEquals("7", sql(dev, "asleep", "SELECT x FROM t"));
+            sql(dev, "unused", "CREATE TABLE later AS SELECT 9 AS x");
+            Awaitility.await("the system database's former timeline is released")
+                    .atMost(Limits.HANG)
+                    .until(() -> Files.exists(data.resolve("objects/deleted").resolve(platform())));
+            if (!Rounds.all()) {
+                return;
+            }
+            dev.api().stop("demo", "unused");
+            create(dev, DATABASES, "{\"name\":\"again\"}");
+            recovery.awaitCheck("demo/again", "--replay");
+            BucketRecovery.awaitArchived(dev, "demo", "unused");
+            recovery.destroy(dev);
+        }
+
+        assertTrue(recovery.recover("--yes").contains("(recovery 2)"));
+
+        try (DevProcess dev = DevProcess.start(data)) {
+            ledger.verify(dev.jdbcUrl(), safe, Long.MAX_VALUE);
+            assertEquals("7", sql(dev, "asleep", "SELECT x FROM t"));
+            assertEquals("8", sql(dev, "preview", "SELECT x FROM t"));
+            assertEquals("9", sql(dev, "unused", "SELECT x FROM later"));
+        }
+    }
+
+    private String platform() {
+        return data.resolve("objects/system").toFile().list()[0];
+    }
+
+    @Test
+    @LongRunning
+    void givenMistakesAndDamage_whenRecovered_thenEachIsRefusedOrReported() throws Exception {
+        Path copy = directory.resolve("copy");
+        String timeline;
+        try (DevProcess dev = DevProcess.start(data);
+                Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password())) {
+            timeline = create(dev, DATABASES, "{\"name\":\"damaged\"}")
+                    .path("timeline_id")
+                    .asText();
+            sql(dev, "damaged", "CREATE TABLE t AS SELECT generate_series(1, 1000)");
+            dev.api().stop("demo", "damaged");
+            dev.api().awaitSnapshot("demo", "damaged", Limits.HANG);
+            ledger.createTable();
+            ledger.start(1);
+            recovery.backUpKeys();
+            recovery.awaitCheck("demo/damaged");
+            Exit.assertRefused(recovery.startRecover("--yes"), "another spg99 is running");
+            Exit.assertRefused(recovery.startRecover(), "add --yes");
+
+            Files.createSymbolicLink(Files.createDirectory(copy).resolve("objects"), data.resolve("objects"));
+            Exit beside = Exit.of(new BucketRecovery(copy).startRecover("--yes"));
+            assertEquals(1, beside.code(), beside.output());
+            assertTrue(beside.output().contains("seems to be running"), beside.output());
+            ledger.stop();
+        }
+        Exit.assertRefused(recovery.startRecover("--yes"), "still has a Safekeeper's WAL");
+        Path old = Files.move(data.resolve("safekeepers"), directory.resolve("old"));
+        FileTree.delete(data.resolve("objects/timelines").resolve(timeline).resolve("layers"));
+        List<Path> before = objects();
+
+        Exit check = Exit.of(recovery.startRecover("--check", "--replay"));
+
+        assertEquals(1, check.code(), check.output());
+        assertTrue(check.output().matches("(?s).*demo/damaged [- ]+FAILED.*"), check.output());
+        assertEquals(before, objects());
+
+        String[] timelines = data.resolve("objects/timelines").toFile().list();
+        Process killed = recovery.startRecover("--yes", "--force");
+        Awaitility.await("the keys are restored, and the seal has begun")
+                .atMost(Limits.HANG)
+                .until(() -> !Arrays.equals(
+                        timelines, data.resolve("objects/timelines").toFile().list()));
+        killed.destroy();
+        killed.waitFor();
+        for (int repetition = 0; repetition < 2; repetition++) {
+            Exit exit = Exit.of(recovery.startRecover("--yes"));
+            assertEquals(1, exit.code(), exit.output());
+            assertTrue(exit.output().contains("(recovery 1), except for"), exit.output());
+        }
+        Files.move(old.resolve("sk2"), data.resolve("safekeepers/sk2"));
+        Exit.assertRefused(DevProcess.launch(data), "from another recovery");
+        FileTree.delete(data.resolve("safekeepers/sk2"));
+        try (DevProcess dev = DevProcess.start(data)) {
+            assertEquals("64", sql(dev, "app", "SELECT count(*) FROM account"));
+        }
+    }
+}

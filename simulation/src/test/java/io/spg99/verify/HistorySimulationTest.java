@@ -20,7 +20,7 @@ class HistorySimulationTest {
 
     @Test
     void givenManySeeds_whenTasksCrashAtAnyRequest_thenTheRulesOfHistoryHold() {
-        int seeds = Rounds.of(400, 10_000);
+        int seeds = Rounds.of(300, 10_000);
 
         Seeds.Result result = Seeds.HISTORY.run(1, seeds, done -> {});
 

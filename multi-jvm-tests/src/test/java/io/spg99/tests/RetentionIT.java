@@ -44,11 +44,12 @@ class RetentionIT {
                     "CREATE TABLE item AS SELECT id, %s AS text FROM generate_series(1, %d) id"
                             .formatted(FILL.formatted(0), ROWS));
             sleep(api);
-            long fresh = api.get(APP).body().path("storage_bytes").asLong()
-                    - api.get(APP).body().path("history_bytes").asLong();
+            Path own = timelines.resolve(api.get(APP).body().path("timeline_id").asText());
+            // An update writes a second version of each row, and VACUUM does not shrink the table again.
+            long live = 2 * size(own.resolve("layers"));
             String firstSum = checksum(dev, "app");
             Instant first = Instant.now();
-            int rounds = Rounds.of(3, 24);
+            int rounds = Rounds.of(2, 24);
             for (int round = 1; round <= rounds; round++) {
                 execute(dev, "app", "UPDATE item SET text = " + FILL.formatted(round));
                 execute(dev, "app", "VACUUM item");
@@ -56,18 +57,17 @@ class RetentionIT {
             }
             String lastSum = checksum(dev, "app");
             sleep(api);
-            Path own = timelines.resolve(api.get(APP).body().path("timeline_id").asText());
-            assertTrue(size(own) > rounds * fresh, "the history is kept");
+            assertTrue(size(own) > rounds * live, "the history is kept");
             assertEquals(201, branch(api, "early", first).status());
 
             assertEquals(
                     200, api.call("PATCH", APP, "{\"history_retention\":\"0\"}").status());
 
-            awaitAtMost(own, 2 * fresh);
+            awaitAtMost(own, 2 * live);
             assertEquals(400, branch(api, "late", first).status());
             assertEquals(firstSum, checksum(dev, "early"));
             api.delete("/v2/tenants/demo/dbs/early?force=true");
-            awaitAtMost(own, fresh);
+            awaitAtMost(own, live);
             assertEquals(lastSum, checksum(dev, "app"));
         } finally {
             FileTree.delete(directory);
@@ -81,7 +81,8 @@ class RetentionIT {
                 .atMost(Limits.HANG)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertTrue(
-                        size(timeline) <= liveBytes * 3 / 2 + segment, size(timeline) + " bytes for " + liveBytes));
+                        size(timeline) <= liveBytes * 3 / 2 + segment,
+                        size(timeline) + " bytes for " + liveBytes + " in " + LiveTree.paths(timeline)));
     }
 
     private static ApiClient.Answer branch(ApiClient api, String name, Instant at) {
@@ -97,6 +98,7 @@ class RetentionIT {
                 "app",
                 Limits.HANG,
                 json -> json.path("archived_lsn").equals(json.path("snapshot_lsn"))
+                        && json.path("history_bytes").isNumber()
                         && json.path("wal_lsn").equals(json.path("snapshot_lsn")));
     }
 

@@ -60,6 +60,9 @@ final class MemberIdClaim {
     /** The key is the name of the store. */
     private final Map<String, PeerReport> reports = new HashMap<>();
 
+    /** The address of each store's node, by the name of the store. It is only used in messages. */
+    private final Map<String, String> nodes = new HashMap<>();
+
     private volatile StoreFile.Content content;
 
     private MemberIdClaim(Path directory, SafekeeperId seat, boolean atOnce, long now, StoreFile.Content content) {
@@ -128,6 +131,15 @@ final class MemberIdClaim {
     void hear(String store, Seats theirs, boolean lacks, long now) throws IOException {
         write(content.seated(), content.seats().merge(theirs));
         reports.put(store, new PeerReport(theirs, lacks, now));
+    }
+
+    /** Records the address of the node that a store runs on. */
+    void locate(String store, String node) {
+        nodes.put(store, node);
+    }
+
+    private String nodeOf(String store) {
+        return nodes.getOrDefault(store, "an unknown node");
     }
 
     /** Records that this store has received all timelines. */
@@ -206,7 +218,9 @@ final class MemberIdClaim {
         }
         if (isThere(former, now)) {
             return new Standing.Waiting(
-                    "another Safekeeper with this ID is still running; stop it before starting its replacement");
+                    ("another Safekeeper with this ID is still running on %s, and this one is on %s; give each machine"
+                                    + " its own safekeeper.id, or stop the other one if this one replaces it")
+                            .formatted(nodeOf(former.store()), nodeOf(store())));
         }
         List<Holder> others = others();
         for (SafekeeperId id : SafekeeperId.ALL) {

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
@@ -151,6 +152,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         this.claim = home.seat().claim;
         this.home = home;
         this.timers = timers;
+        claim.locate(claim.store(), nodeOf(context.getSelf()));
         ActorRef<Receptionist.Command> receptionist = context.getSystem().receptionist();
         receptionist.tell(Receptionist.register(STORES, context.getSelf()));
         receptionist.tell(
@@ -242,6 +244,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             Seats before = claim.seats();
             claim.hear(hello.store(), hello.seats(), hello.lacks(), System.nanoTime());
             refs.put(hello.store(), hello.from());
+            claim.locate(hello.store(), nodeOf(hello.from()));
             look();
             catchingUp.ifPresent(it -> it.hear(hello.store(), hello.writers(), System.nanoTime()));
             if (hello.asks()) {
@@ -255,6 +258,15 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                     .getLog()
                     .error("safekeeper={} cannot save the Safekeeper membership: {}", claim.seat(), e.getMessage());
         }
+    }
+
+    /** The path of an actor of this node has no host. */
+    private String nodeOf(ActorRef<StoreMessage> store) {
+        Address address = store.path().address();
+        Address node =
+                address.hasGlobalScope() ? address : getContext().getSystem().address();
+        return node.getHost().orElse("localhost")
+                + node.getPort().map(port -> ":" + port).orElse("");
     }
 
     private void look() {

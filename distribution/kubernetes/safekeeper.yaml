@@ -8,6 +8,8 @@ spec:
   serviceName: spg99
   replicas: 3
   podManagementPolicy: Parallel
+  # A rollout ignores the disruption budget and could delete a pod while another is down. Delete one pod at a time.
+  updateStrategy: {type: OnDelete}
   ordinals: {start: 1}
   selector:
     matchLabels: {app.kubernetes.io/name: spg99, app.kubernetes.io/component: safekeeper}
@@ -25,12 +27,13 @@ spec:
         fsGroup: 10099
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: {app.kubernetes.io/name: spg99, app.kubernetes.io/component: safekeeper}
+      # A spread constraint compares only the machines that exist, so it could put two Safekeepers on one.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: spg99, app.kubernetes.io/component: safekeeper}
       initContainers:
         # Once, with a token of its own; the first control node needs none.
         - name: join

@@ -18,6 +18,11 @@ import scala.jdk.javaapi.DurationConverters;
 /** Where the API is. What answers there may change: clients notice nothing, and their connections stay open. */
 public final class ApiPort {
 
+    private static final int MOST_CONNECTIONS = 1024;
+
+    /** Connections beyond the limit that are accepted, only to be told so. */
+    private static final int MOST_REFUSED = 256;
+
     private final AtomicReference<HttpApi> api;
     private final ServerBinding binding;
 
@@ -29,18 +34,21 @@ public final class ApiPort {
     /** Fails with {@link BindException}, its message naming the address, if that is taken or not ours. */
     static CompletionStage<ApiPort> open(ActorSystem<?> system, ApiSettings settings, HttpApi first) {
         AtomicReference<HttpApi> api = new AtomicReference<>(first);
+        ConnectionLimit limit = new ConnectionLimit(MOST_CONNECTIONS);
         ServerBuilder server = Http.get(system).newServerAt(settings.host(), settings.port());
         return settings.tls()
                 .map(context -> server.enableHttps(ConnectionContext.httpsServer(context)))
                 .orElse(server)
                 .adaptSettings(http -> adapt(http, system, settings))
-                .bindFlow(Flow.fromMaterializer((materializer, attributes) -> HttpApi.connection(api::get)))
+                .bindFlow(
+                        Flow.fromMaterializer((materializer, attributes) -> limit.admit(HttpApi.connection(api::get))))
                 .thenApply(binding -> new ApiPort(api, binding))
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(notBound(settings, failure)));
     }
 
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {
         return http.withServerHeader(Optional.empty())
+                .withMaxConnections(MOST_CONNECTIONS + MOST_REFUSED)
                 .withParsingErrorHandler(ParseErrors.class.getName())
                 .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))
                 .withTimeouts(http.getTimeouts()

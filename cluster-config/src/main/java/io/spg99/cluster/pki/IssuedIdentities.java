@@ -41,13 +41,31 @@ public record IssuedIdentities(Path directory) implements Identities {
      * @param names the identities to check
      */
     public Map<String, SigningRequest> due(Collection<String> names, Clock clock) throws IOException {
+        return due(names, List.of(), clock);
+    }
+
+    /**
+     * Like {@link #due(Collection, Clock)}. The certificate for clients is also due if it lacks one of the hosts.
+     */
+    public Map<String, SigningRequest> due(Collection<String> names, List<String> hosts, Clock clock)
+            throws IOException {
         Map<String, SigningRequest> due = new TreeMap<>();
         for (String name : names) {
-            if (PlatformPki.isDue(identity(name).certificate(), clock)) {
+            if (PlatformPki.isDue(identity(name).certificate(), clock)
+                    || (name.equals(PlatformPki.GATEWAY_SERVER)
+                            && !lacking(hosts).isEmpty())) {
                 due.put(name, SigningRequest.make());
             }
         }
         return due;
+    }
+
+    /** Returns those of the hosts that the certificate for clients is not valid for. */
+    public List<String> lacking(List<String> hosts) throws IOException {
+        List<String> valid = hosts();
+        return hosts.stream()
+                .filter(host -> !valid.contains(PlatformPki.normalized(host)))
+                .toList();
     }
 
     /** Returns the names by which clients reach this node; empty if they do not. */

@@ -133,7 +133,7 @@ public final class PlatformPki implements Identities {
         DurableFiles.write(directory.resolve(CA), ascii(certificate));
     }
 
-    static TlsIdentity files(Path directory, String name) {
+    public static TlsIdentity files(Path directory, String name) {
         return new TlsIdentity(
                 directory.resolve(name + ".crt"),
                 directory.resolve(name + ".key"),
@@ -353,7 +353,7 @@ public final class PlatformPki implements Identities {
         return name.contains(":") || name.chars().allMatch(c -> c == '.' || Character.isDigit(c));
     }
 
-    private static String normalized(String name) {
+    static String normalized(String name) {
         if (!isAddress(name)) {
             return name;
         }

@@ -92,6 +92,24 @@ class SigningTest {
     }
 
     @Test
+    void aGatewaysCertificateIsDueWhenItLacksAHost() throws IOException {
+        Path joined = Files.createDirectory(directory.resolve("gateway"));
+        String name = PlatformPki.GATEWAY_SERVER;
+        List<String> hosts = List.of("10.0.0.5", "db.example.com");
+        SigningRequest request = SigningRequest.make();
+        request.save(joined, name, authority.issue(name, hosts, SigningRequest.key(request.text())));
+        IssuedIdentities identities = new IssuedIdentities(joined);
+
+        assertEquals(
+                Set.of(), identities.due(Set.of(name), hosts, Clock.systemUTC()).keySet());
+        assertEquals(
+                Set.of(name),
+                identities
+                        .due(Set.of(name), List.of("new.example.com"), Clock.systemUTC())
+                        .keySet());
+    }
+
+    @Test
     void aJoinedNodeFindsItsIdentitiesAndHasNoAuthority() throws IOException {
         Path joined = Files.createDirectory(directory.resolve("joined"));
         SigningRequest request = SigningRequest.make();

@@ -123,6 +123,7 @@ public final class Computes {
                 ComputeSettings.at(member.bind(), member.host(), Profile.named("L1", config))
                         .withProfiles(config)
                         .withStartsAtOnce(startsAtOnce(config))
+                        .withPorts(SettingsFile.computePorts(config))
                         .withExtensions(config.getStringList("spg99.compute.extensions")));
         resources.addFirst(compute);
         compute.sweep();

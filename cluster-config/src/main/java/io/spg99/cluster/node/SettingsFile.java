@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigValueType;
 import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.storage.socket.PortRange;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -48,6 +49,8 @@ public final class SettingsFile {
             "spg99.safekeeper.port");
 
     private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
+
+    private static final String COMPUTE_PORTS = "spg99.compute.ports";
 
     private static final String ACTIONS = "spg99.lifecycle.lifecycle-actions";
 
@@ -139,6 +142,10 @@ public final class SettingsFile {
         if (path.equals(ACTIONS) && !Set.of("enabled", "disabled").contains(String.valueOf(value.unwrapped()))) {
             throw wrong(file, value.origin(), path, "must be enabled or disabled");
         }
+        if (path.equals(COMPUTE_PORTS)
+                && PortRange.parse(String.valueOf(value.unwrapped())).isEmpty()) {
+            throw wrong(file, value.origin(), path, PortRange.RULE);
+        }
         if (path.equals(IDLE_TIMEOUT)) {
             // It may be "never", which is no time.
             if (IdleTimeout.parse(String.valueOf(value.unwrapped())).isEmpty()) {
@@ -157,6 +164,12 @@ public final class SettingsFile {
                 .ifPresent(kind -> {
                     throw wrong(file, value.origin(), path, "must be " + kind.words() + ": " + value.unwrapped());
                 });
+    }
+
+    /** Returns the ports of a compute node's PostgreSQL servers. */
+    public static PortRange computePorts(Config all) {
+        return PortRange.parse(all.getString(COMPUTE_PORTS))
+                .orElseThrow(() -> new UserError(COMPUTE_PORTS + " " + PortRange.RULE));
     }
 
     /** All that a node with this file has. */

@@ -14,12 +14,14 @@ import org.slf4j.LoggerFactory;
  * program was given a part of the tree that it may write to and that hands {@code cpu} and {@code memory} on: its own group's
  * parent, as with systemd's {@code Delegate=} and {@code DelegateSubgroup=}, or its own group, if that is the root.
  */
-final class Cgroups {
+public final class Cgroups {
 
     private static final Logger LOG = LoggerFactory.getLogger(Cgroups.class);
 
     /** Of {@code cpu.max}, in microseconds. */
     private static final int PERIOD = 100_000;
+
+    private static final Path MOUNT = Path.of("/sys/fs/cgroup");
 
     private final Path parent;
 
@@ -27,9 +29,14 @@ final class Cgroups {
         this.parent = parent;
     }
 
+    /** Returns true if a node that runs as this process can enforce limits. */
+    public static boolean areAvailableTo(long pid) {
+        return of(MOUNT, Path.of("/proc/" + pid + "/cgroup")).isPresent();
+    }
+
     /** Empty where limits cannot be enforced. */
     static Optional<Cgroups> ofThisProcess() {
-        return of(Path.of("/sys/fs/cgroup"), Path.of("/proc/self/cgroup"));
+        return of(MOUNT, Path.of("/proc/self/cgroup"));
     }
 
     /**

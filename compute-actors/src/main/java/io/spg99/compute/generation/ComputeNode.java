@@ -159,7 +159,7 @@ public class ComputeNode implements AutoCloseable {
 
     /** Returns a port that is free now. Another process can take it before the server does. */
     int freePort() throws IOException {
-        return FreePort.on(InetAddress.getByName(settings.listenHost()));
+        return FreePort.on(InetAddress.getByName(settings.listenHost()), settings.ports());
     }
 
     Executor blocking() {

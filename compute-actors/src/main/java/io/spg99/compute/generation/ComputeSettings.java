@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.storage.socket.PortRange;
 import java.time.Duration;
 import java.util.List;
 
@@ -18,6 +19,7 @@ import java.util.List;
  * @param configureDeadline for the managed configuration; the first time it waits for two Safekeepers
  * @param stopDeadline      for an orderly stop, in which PostgreSQL waits for the Safekeepers; after that it is killed
  * @param extensions        that owners of databases may create, beside those that SPG99 knows to be harmless
+ * @param ports             from which each server gets one
  */
 public record ComputeSettings(
         String listenHost,
@@ -29,10 +31,42 @@ public record ComputeSettings(
         Duration startDeadline,
         Duration configureDeadline,
         Duration stopDeadline,
-        List<String> extensions) {
+        List<String> extensions,
+        PortRange ports) {
 
     public ComputeSettings {
         extensions = List.copyOf(extensions);
+    }
+
+    /** With the default ports. */
+    public ComputeSettings(
+            String listenHost,
+            String publicHost,
+            Profile spareProfile,
+            int mostConnections,
+            int startsAtOnce,
+            Duration prepareDeadline,
+            Duration startDeadline,
+            Duration configureDeadline,
+            Duration stopDeadline,
+            List<String> extensions) {
+        this(
+                listenHost,
+                publicHost,
+                spareProfile,
+                mostConnections,
+                startsAtOnce,
+                prepareDeadline,
+                startDeadline,
+                configureDeadline,
+                stopDeadline,
+                extensions,
+                PortRange.DEFAULT);
+    }
+
+    /** PostgreSQL takes {@code ::} for IPv6 alone, while the node's other ports then accept IPv4 too. */
+    String listenAddresses() {
+        return listenHost.equals("::") || listenHost.equals("[::]") ? "*" : listenHost;
     }
 
     public static ComputeSettings defaults() {
@@ -83,7 +117,8 @@ public record ComputeSettings(
                 startDeadline,
                 configureDeadline,
                 stopDeadline,
-                extensions);
+                extensions,
+                ports);
     }
 
     public ComputeSettings withStartsAtOnce(int starts) {
@@ -97,7 +132,23 @@ public record ComputeSettings(
                 startDeadline,
                 configureDeadline,
                 stopDeadline,
-                extensions);
+                extensions,
+                ports);
+    }
+
+    public ComputeSettings withPorts(PortRange range) {
+        return new ComputeSettings(
+                listenHost,
+                publicHost,
+                spareProfile,
+                mostConnections,
+                startsAtOnce,
+                prepareDeadline,
+                startDeadline,
+                configureDeadline,
+                stopDeadline,
+                extensions,
+                range);
     }
 
     public ComputeSettings withExtensions(List<String> names) {
@@ -111,6 +162,7 @@ public record ComputeSettings(
                 startDeadline,
                 configureDeadline,
                 stopDeadline,
-                names);
+                names,
+                ports);
     }
 }

@@ -152,7 +152,7 @@ final class ServerConfiguration {
                 lc_time = 'C'
                 default_text_search_config = 'pg_catalog.english'
                 """.formatted(
-                quoteValue(settings.listenHost()),
+                quoteValue(settings.listenAddresses()),
                 quoteValue(tls.certificate().toString()),
                 quoteValue(tls.key().toString()),
                 quoteValue(tls.ca().toString()),

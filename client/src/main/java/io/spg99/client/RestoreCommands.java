@@ -48,7 +48,12 @@ final class RestoreCommands {
             replace(call, database, Kind.RESTORE, at -> target, Json.object().with("at", last.get("undo_lsn")));
         } else {
             Moment moment = Moment.of(call);
-            replace(call, database, Kind.RESTORE, at -> "to " + moment.resolved(at), Json.object().with("at", moment.value()));
+            replace(
+                    call,
+                    database,
+                    Kind.RESTORE,
+                    at -> "to " + moment.resolved(at),
+                    Json.object().with("at", moment.value()));
         }
     }
 

@@ -399,7 +399,7 @@ class CommandsTest {
 
     @Test
     void wordsAreCompletedFromCommandsOptionsAndTheServersNames() {
-        assertEquals(List.of("db", "dev", "dsn"), complete("d"));
+        assertEquals(List.of("db", "dev", "doctor", "dsn"), complete("d"));
         assertEquals(List.of("scale", "set", "show", "start", "stop"), complete("db", "s"));
         assertEquals(List.of("acme/"), complete("db", "show", "a"));
         assertEquals(List.of("acme/blog", "acme/shop"), complete("db", "show", "acme/"));

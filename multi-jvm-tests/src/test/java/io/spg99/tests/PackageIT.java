@@ -201,7 +201,11 @@ class PackageIT {
         Path root = extractDebiansPackage();
         String launcher = root.resolve("usr/bin/spg99").toString();
         String machine = run(
-                launcher, "config", "check", root.resolve("etc/spg99/node.conf").toString());
+                launcher,
+                "config",
+                "check",
+                "--offline",
+                root.resolve("etc/spg99/node.conf").toString());
         assertTrue(machine.contains("control"), machine);
 
         Path manifest = root.resolve("usr/share/doc/spg99/kubernetes/configuration.yaml");
@@ -215,6 +219,7 @@ class PackageIT {
                 launcher,
                 "config",
                 "check",
+                "--offline",
                 file.toString());
         assertTrue(pod.contains("at spg99-safekeeper-3.spg99: safekeeper"), pod);
     }

@@ -24,6 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
             NodeCommand.class,
             JoinCommand.class,
             ConfigCommand.class,
+            DoctorCommand.class,
             BackupCommand.class,
             RecoverCommand.class
         },
@@ -34,6 +35,9 @@ public final class Main {
 
     public static void main(String[] arguments) {
         Thread.currentThread().setUncaughtExceptionHandler(Main::end);
+        // A replaced pod has a new address. The JDK and Pekko would each keep the old one for 30 s, and both read this
+        // property before their first lookup.
+        System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", "5");
         List<String> words = new ArrayList<>(List.of(arguments));
         if (!words.isEmpty() && words.getFirst().equals("help")) {
             words.removeFirst();

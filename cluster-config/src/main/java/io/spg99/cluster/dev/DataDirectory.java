@@ -223,8 +223,17 @@ public final class DataDirectory implements AutoCloseable {
         locked.close();
     }
 
+    /**
+     * Changes nothing.
+     *
+     * @throws UserError if a start would refuse the directory for its contents
+     */
+    public static void requireOurs(Path root) throws IOException {
+        refuseForeign(root, false);
+    }
+
     /** Whether object storage that all nodes share was put there before the first start. */
-    private static boolean hasSharedObjects(Path root) throws IOException {
+    public static boolean hasSharedObjects(Path root) throws IOException {
         Path objects = root.resolve("objects");
         return Files.exists(objects) && (Files.isSymbolicLink(objects) || isOnAnotherDisk(root, objects));
     }

@@ -85,6 +85,9 @@ public final class ClusterNode {
      */
     public static void run(Path config, Consumer<String> say) throws IOException {
         NodeFile file = NodeFile.read(config);
+        LoopbackBinding.find(file, Network.SYSTEM).ifPresent(cause -> {
+            throw new UserError(cause + ": " + LoopbackBinding.FIX);
+        });
         DataDirectory.Locked locked = DataDirectory.lock(file.data());
         try (StatusServer status = StatusServer.start(file.bind(), file.statusPort());
                 DataDirectory directory = DataDirectory.open(locked, false)) {

@@ -9,6 +9,7 @@ import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.cluster.system.JournalAddress;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ public record NodeFile(
     private static final Pattern HOST =
             Pattern.compile("[\\p{L}\\p{N}_.-]+|\\[?(?:[0-9A-Fa-f]*:){2}[0-9A-Fa-f:.]*(?:%[\\w.-]+)?]?");
 
-    private static final int MAX_PORT = 65535;
+    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "[::]");
 
     private static final String ROLES = "spg99.node.roles";
 
@@ -104,8 +105,15 @@ public record NodeFile(
         return roles.contains(Role.CONTROL) && (seeds.isEmpty() || seeds.get(0).equals(advertise + ":" + clusterPort));
     }
 
+    /** Returns the seeds without this node. */
+    public List<String> otherSeeds() {
+        return seeds.stream()
+                .filter(seed -> !seed.equals(advertise + ":" + clusterPort))
+                .toList();
+    }
+
     /** Where clients reach the Gateways, without the port; empty if the file does not say. */
-    Optional<String> gatewayHost() {
+    public Optional<String> gatewayHost() {
         return NodeSettings.Doors.host(gateway);
     }
 
@@ -120,6 +128,17 @@ public record NodeFile(
                 throw wrong.apply(path, "must be a host name or an IP address, without a port: " + host);
             }
         }
+        if (WILDCARDS.contains(all.getString("spg99.address.advertise").strip())) {
+            throw wrong.apply(
+                    "spg99.address.advertise",
+                    "must be an address at which other nodes reach this one;"
+                            + " to listen on all addresses, set spg99.address.bind");
+        }
+        Optional<String> gateway =
+                NodeSettings.Doors.host(all.getString("spg99.gateway.public").strip());
+        if (gateway.filter(host -> host.contains("/") || host.contains("@")).isPresent()) {
+            throw wrong.apply("spg99.gateway.public", "must be host:port, not a URL");
+        }
     }
 
     private static void checkPorts(Config all, Set<Role> roles, BiFunction<String, String, UserError> wrong) {
@@ -130,8 +149,8 @@ public record NodeFile(
         Map<String, Integer> ports = new LinkedHashMap<>();
         for (String path : paths) {
             double port = all.getDouble(path);
-            if (port < 0 || port > MAX_PORT || port != Math.rint(port)) {
-                throw wrong.apply(path, "must be a port, from 0 to " + MAX_PORT);
+            if (port < 0 || port > PortRange.MAX_PORT || port != Math.rint(port)) {
+                throw wrong.apply(path, "must be a port, from 0 to " + PortRange.MAX_PORT);
             }
             ports.put(path, (int) port);
         }
@@ -163,7 +182,10 @@ public record NodeFile(
     private static List<String> seeds(Config all, BiFunction<String, String, UserError> wrong) {
         List<String> seeds = strings(all, SEEDS);
         for (String seed : seeds) {
-            if (!SEED.matcher(seed).matches()) {
+            if (seed.startsWith("[") || seed.contains("::")) {
+                throw wrong.apply(SEEDS, "cannot list an IPv6 address; use a DNS name for it: " + seed);
+            }
+            if (!SEED.matcher(seed).matches() || NodeSettings.Doors.port(seed).orElseThrow() > PortRange.MAX_PORT) {
                 throw wrong.apply(SEEDS, "must list addresses as host:port: " + seed);
             }
         }

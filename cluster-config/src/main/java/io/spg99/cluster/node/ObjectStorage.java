@@ -18,8 +18,6 @@ public final class ObjectStorage {
 
     private static final String KIND = "spg99.object-storage.kind";
 
-    private static final String BUCKET = "spg99.object-storage.s3.bucket";
-
     private ObjectStorage() {}
 
     /** Whether it is a directory. */
@@ -35,9 +33,7 @@ public final class ObjectStorage {
         if (!Set.of("local", "s3").contains(kind)) {
             return Optional.of(new Mistake(KIND, "must be local or s3: kind=" + kind));
         }
-        return kind.equals("s3") && root.getString(BUCKET).isEmpty()
-                ? Optional.of(new Mistake(BUCKET, "must be set when the kind is s3"))
-                : Optional.empty();
+        return kind.equals("s3") ? S3Mistakes.first(root) : Optional.empty();
     }
 
     /** For a process that serves no metrics. */
@@ -63,6 +59,16 @@ public final class ObjectStorage {
         return isLocal(root)
                 ? LocalObjectStore.forReading(directory)
                 : new S3ObjectStore(s3(root.getConfig("spg99.object-storage.s3")));
+    }
+
+    /**
+     * Returns the settings of the bucket; empty for a directory.
+     *
+     * @throws IOException if a setting is invalid
+     */
+    public static Optional<S3Settings> bucket(Config root) throws IOException {
+        requireValid(root);
+        return isLocal(root) ? Optional.empty() : Optional.of(s3(root.getConfig("spg99.object-storage.s3")));
     }
 
     private static void requireValid(Config root) throws IOException {
@@ -97,6 +103,9 @@ public final class ObjectStorage {
                         : Optional.of(new S3Settings.Credentials(
                                 accessKey,
                                 config.getString("secret-key"),
-                                Optional.of(config.getString("session-token")).filter(token -> !token.isEmpty()))));
+                                Optional.of(config.getString("session-token")).filter(token -> !token.isEmpty()))),
+                Optional.of(config.getString("ca-file"))
+                        .filter(file -> !file.isEmpty())
+                        .map(Path::of));
     }
 }

@@ -53,6 +53,11 @@ class NodeFileTest {
                     spg99.node.name = [wal]                         | not a list
                     spg99.address.advertise = "wal.example:17355"   | without a port
                     spg99.address.bind = "https://wal.example"      | a host name or an IP address
+                    spg99.address.advertise = "0.0.0.0"             | set spg99.address.bind
+                    spg99.gateway.public = "postgres://wal.example" | not a URL
+                    spg99.cluster.seeds = ["wal.example:173550"]    | host:port
+                    spg99.cluster.seeds = ["[fd00::1]:17355"]       | use a DNS name
+                    spg99.compute.ports = "20999-20000"             | must be a range of ports
                     spg99.control.port = 84430                      | must be a port
                     spg99.lifecycle.lifecycle-actions = off         | enabled or disabled
                     spg99.lifecycle.default-idle-timeout = 500ms    | from 1 second
@@ -60,6 +65,25 @@ class NodeFileTest {
                     """)
     void givenALineThatWouldBeMisread_whenRead_thenItIsNamed(String line, String hint) throws IOException {
         assertRefused("spg99.node.roles = [control]\r\n" + line + "\r\n", "line 2", hint);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+                    endpoint = "minio.example:9000"          | s3.endpoint must be a URL with https://
+                    endpoint = "10.0.0.1:9000"               | s3.endpoint must be a URL with https://
+                    endpoint = "https://me:pw@minio.example" | no credentials
+                    bucket = "s3://pages"                    | s3.bucket must be the bucket's name alone
+                    bucket = Pages                           | lower-case
+                    region = "EU (Frankfurt)"                | s3.region must be the code of a region
+                    access-key = key, secret-key = ""        | s3.secret-key must be set
+                    ca-file = "/dev/null"                    | s3.ca-file must name a readable file
+                    """)
+    void givenAMistakeInTheBucketsSettings_whenRead_thenItIsNamed(String line, String hint) throws IOException {
+        assertRefused(
+                "spg99.node.roles = [control]\nspg99.object-storage { kind = s3, s3.bucket = pages, s3 {\n" + line
+                        + "\n} }",
+                "line 3",
+                hint);
     }
 
     @ParameterizedTest

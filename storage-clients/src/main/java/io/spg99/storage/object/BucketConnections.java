@@ -3,7 +3,11 @@ package io.spg99.storage.object;
 import io.spg99.storage.object.RequestObserver.Operation;
 import io.spg99.storage.object.RequestObserver.Outcome;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
@@ -30,15 +34,24 @@ final class BucketConnections implements SdkHttpClient {
     private final RequestObserver observer;
 
     /** @param silence how long to wait for the next byte of a response */
-    BucketConnections(Duration silence, RequestObserver observer) {
-        this.pool = Apache5HttpClient.builder()
-                .maxConnections(MOST_CONNECTIONS)
+    BucketConnections(Duration silence, Optional<Path> caFile, RequestObserver observer) {
+        Apache5HttpClient.Builder builder = Apache5HttpClient.builder();
+        caFile.ifPresent(file -> builder.tlsTrustManagersProvider(() -> trust(file)));
+        this.pool = builder.maxConnections(MOST_CONNECTIONS)
                 .connectionTimeout(CONNECT_LIMIT)
                 .connectionMaxIdleTime(IDLE_LIMIT)
                 .socketTimeout(silence)
                 .expectContinueEnabled(false)
                 .build();
         this.observer = observer;
+    }
+
+    private static TrustManager[] trust(Path file) {
+        try {
+            return BucketTrust.read(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

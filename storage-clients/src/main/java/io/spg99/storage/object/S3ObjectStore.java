@@ -82,7 +82,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     static final int CONFLICT = 409;
     static final int PRECONDITION_FAILED = 412;
     static final int RANGE_NOT_SATISFIABLE = 416;
-    private static final int NOT_IMPLEMENTED = 501;
+    static final int NOT_IMPLEMENTED = 501;
 
     private final S3Client client;
 
@@ -116,8 +116,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         AwsCredentialsProvider credentials = settings.credentials()
                 .<AwsCredentialsProvider>map(given -> StaticCredentialsProvider.create(credentials(given)))
                 .orElseGet(() -> DefaultCredentialsProvider.builder().build());
-        BucketConnections asking = new BucketConnections(attemptLimit, observer);
-        BucketConnections sending = new BucketConnections(attemptLimit.plusSeconds(PART / SLOWEST), observer);
+        BucketConnections asking = new BucketConnections(attemptLimit, settings.caFile(), observer);
+        BucketConnections sending =
+                new BucketConnections(attemptLimit.plusSeconds(PART / SLOWEST), settings.caFile(), observer);
         this.pools = List.of(asking, sending);
         this.client = client(settings, credentials, asking);
         this.sender = client(settings, credentials, sending);

@@ -1,0 +1,32 @@
+package io.spg99.cluster.doctor;
+
+import io.spg99.cluster.node.Role;
+import io.spg99.compute.generation.Cgroups;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Checks that a compute node can enforce the CPU and memory of the databases' profiles. */
+record CgroupCheck(Target target) implements Check {
+
+    @Override
+    public String name() {
+        return "cgroups";
+    }
+
+    @Override
+    public List<Finding> run() throws IOException {
+        if (!target.has(Role.COMPUTE)) {
+            return List.of();
+        }
+        Optional<Long> running = target.runningProcess();
+        String who = running.isPresent() ? "the running node" : "a node that is started from this shell";
+        return List.of(
+                Cgroups.areAvailableTo(running.orElse(ProcessHandle.current().pid()))
+                        ? ok(who + " can limit the CPU and memory of each database")
+                        : warning(
+                                who
+                                        + " has no writable cgroup v2, so no cgroup limits the CPU and memory of a database",
+                                "run it as the package's systemd service, or delegate the cpu and memory controllers to it"));
+    }
+}

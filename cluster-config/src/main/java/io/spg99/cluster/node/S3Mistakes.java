@@ -1,0 +1,82 @@
+package io.spg99.cluster.node;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.node.ObjectStorage.Mistake;
+import io.spg99.storage.object.BucketTrust;
+import io.spg99.storage.socket.PortRange;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Finds the mistakes in the settings of a bucket that show without asking the server. */
+final class S3Mistakes {
+
+    private static final String S3 = "spg99.object-storage.s3.";
+
+    /** Wider than Amazon's rule, because other servers allow underscores and longer names. An ARN is passed on. */
+    private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]|arn:\\S+");
+
+    private static final Pattern REGION = Pattern.compile("[^\\s/]+");
+
+    private S3Mistakes() {}
+
+    /** No message repeats a value, because a URL may contain a password. */
+    static Optional<Mistake> first(Config root) {
+        String bucket = root.getString(S3 + "bucket");
+        if (bucket.isEmpty()) {
+            return mistake("bucket", "must be set when the kind is s3");
+        }
+        if (!BUCKET.matcher(bucket).matches()) {
+            return mistake(
+                    "bucket",
+                    "must be the bucket's name alone, without s3:// or a path: at least three"
+                            + " lower-case letters, digits, dots or hyphens");
+        }
+        String endpoint = root.getString(S3 + "endpoint");
+        if (!endpoint.isEmpty() && !isUrl(endpoint)) {
+            return mistake(
+                    "endpoint",
+                    "must be a URL with https:// or http://, a host and no credentials,"
+                            + " such as \"https://s3.example.com:9000\"");
+        }
+        if (!REGION.matcher(root.getString(S3 + "region")).matches()) {
+            return mistake("region", "must be the code of a region, such as eu-central-1");
+        }
+        if (!root.getString(S3 + "access-key").isEmpty()
+                && root.getString(S3 + "secret-key").isEmpty()) {
+            return mistake("secret-key", "must be set when access-key is set");
+        }
+        String ca = root.getString(S3 + "ca-file");
+        if (!ca.isEmpty() && !hasCertificates(ca)) {
+            return mistake("ca-file", "must name a readable file with CA certificates in PEM format");
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isUrl(String text) {
+        try {
+            URI url = new URI(text);
+            return ("https".equalsIgnoreCase(url.getScheme()) || "http".equalsIgnoreCase(url.getScheme()))
+                    && url.getHost() != null
+                    && url.getUserInfo() == null
+                    && url.getPort() <= PortRange.MAX_PORT;
+        } catch (URISyntaxException e) {
+            return false;
+        }
+    }
+
+    private static boolean hasCertificates(String file) {
+        try {
+            return BucketTrust.read(Path.of(file)).length > 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static Optional<Mistake> mistake(String setting, String why) {
+        return Optional.of(new Mistake(S3 + setting, why));
+    }
+}

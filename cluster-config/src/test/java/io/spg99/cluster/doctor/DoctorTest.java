@@ -1,0 +1,192 @@
+package io.spg99.cluster.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.doctor.Finding.Status;
+import io.spg99.cluster.machine.Network;
+import io.spg99.cluster.machine.NodeFile;
+import io.spg99.cluster.pki.PlatformPki;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DoctorTest {
+
+    private static final String SEEDS = "cluster.seeds = [\"db1:17355\", \"db2:17355\"]";
+
+    /** A network with these names, in which one port gives no answer and all others refuse. */
+    private record Hosts(Map<String, String> addresses, int dropped) implements Network {
+        @Override
+        public Optional<InetAddress> resolve(String host) {
+            return Optional.ofNullable(addresses.get(host)).flatMap(Network.SYSTEM::resolve);
+        }
+
+        @Override
+        public Answer connect(InetAddress host, int port, Duration limit) {
+            return port == dropped ? Answer.NONE : Answer.REFUSED;
+        }
+    }
+
+    @TempDir
+    private Path directory;
+
+    private Target node(String roles, String settings) throws IOException {
+        return Target.ofNode(Files.writeString(
+                directory.resolve("node.conf"),
+                "spg99 { node { roles = [%s], data = \"%s\" }, safekeeper.id = sk1\n%s\n}"
+                        .formatted(roles, directory.resolve("data"), settings)));
+    }
+
+    static void assertFinds(List<Finding> findings, Status status, String message, String fix) {
+        assertTrue(
+                findings.stream()
+                        .anyMatch(it -> it.status() == status
+                                && it.message().contains(message)
+                                && it.fix().contains(fix)),
+                findings.toString());
+    }
+
+    private List<Finding> names(String settings, Map<String, String> hosts) throws IOException {
+        NodeFile file =
+                node("control", "address.advertise = db1, " + settings).node().orElseThrow();
+        return new NameCheck(file, new Hosts(hosts, 0)).run();
+    }
+
+    @Test
+    void givenDebiansHostsLine_whenTheSeedsAreOtherMachines_thenItIsAProblemUnlessBindIsSet() throws IOException {
+        Map<String, String> hosts = Map.of("db1", "127.0.1.1", "db2", "192.0.2.2", "0.0.0.0", "0.0.0.0");
+        assertFinds(names(SEEDS, hosts), Status.PROBLEM, "loopback address 127.0.1.1", "/etc/hosts");
+        assertFalse(Finding.anyProblem(names(SEEDS + ", address.bind = \"0.0.0.0\"", hosts)));
+        assertFalse(Finding.anyProblem(names(SEEDS, Map.of("db1", "127.0.0.11", "db2", "127.0.0.12"))));
+    }
+
+    @Test
+    void givenAnAddressThatCannotWork_whenChecked_thenTheSettingIsNamed() throws IOException {
+        assertFinds(names(SEEDS, Map.of()), Status.PROBLEM, "db1 does not resolve", "address.advertise");
+        assertFinds(
+                names(SEEDS, Map.of("db1", "203.0.113.77")), Status.PROBLEM, "not an address of this machine", "bind");
+        assertFinds(
+                names("address.bind = \"0.0.0.0\"", Map.of("db1", "2001:db8::1", "0.0.0.0", "0.0.0.0")),
+                Status.PROBLEM,
+                "IPv4 only",
+                "::");
+    }
+
+    @Test
+    void givenAFirewall_whenAPeerIsChecked_thenTheDroppedPortIsNamed() throws IOException {
+        Config settings = node("control", "compute.ports = \"20000-20999\"").settings();
+        Map<String, String> hosts = Map.of("db2", "192.0.2.2");
+        assertFinds(
+                new PeerCheck("db2:17355", settings, new Hosts(hosts, 17355)).run(),
+                Status.PROBLEM,
+                "does not answer",
+                "firewall");
+        assertFinds(
+                new PeerCheck("db2:17355", settings, new Hosts(hosts, 20999)).run(),
+                Status.WARNING,
+                "port 20999",
+                "spg99.compute.ports");
+    }
+
+    @Test
+    void givenATakenPort_whenChecked_thenItIsAProblemUnlessTheNodeRuns() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            Target target = node(
+                    "compute",
+                    "address.advertise = 127.0.0.1, status.port = 0, cluster.port = " + taken.getLocalPort());
+            PortCheck check = new PortCheck(target, Network.SYSTEM);
+            assertFinds(check.run(), Status.PROBLEM, "in use", "spg99.cluster.port");
+            try (DataDirectory.Locked running = DataDirectory.lock(target.data())) {
+                assertEquals(target.data(), running.root());
+                assertFinds(check.run(), Status.OK, "accepts connections", "");
+            }
+        }
+    }
+
+    @Test
+    void givenAnotherClock_whenCompared_thenOnlyADifferenceBeyondTheRoundTripCounts() {
+        Instant now = Instant.EPOCH;
+        assertEquals(
+                Status.OK,
+                ClockCheck.compare("db2", now.plusSeconds(9), now, now.plusSeconds(20))
+                        .status());
+        assertFinds(
+                List.of(ClockCheck.compare("db2", now.plusSeconds(9), now, now)), Status.WARNING, "9 s ahead", "NTP");
+        assertFinds(
+                List.of(ClockCheck.compare("db2", now.minusSeconds(600), now, now)),
+                Status.PROBLEM,
+                "600 s behind",
+                "NTP");
+    }
+
+    @Test
+    void givenADisk_whenChecked_thenNothingStaysAndItsFaultsAreNamed() throws IOException {
+        Target target = node("safekeeper", "address.advertise = db1");
+        Path data = Files.createDirectory(target.data());
+        DiskCheck check = new DiskCheck(target);
+        assertFinds(check.run(), Status.OK, "fsync work", "");
+        try (Stream<Path> left = Files.list(data)) {
+            assertEquals(List.of(), left.toList());
+        }
+        assertFinds(check.durability(data, "tmpfs").stream().toList(), Status.PROBLEM, "a reboot loses", "on a disk");
+        assertFinds(List.of(check.space(data, 1 << 29)), Status.PROBLEM, "only 0.5 GiB", "enlarge");
+        Files.writeString(data.resolve("notes.txt"), "");
+        assertFinds(check.run(), Status.PROBLEM, "do not belong to SPG99", "spg99.node.data");
+    }
+
+    @Test
+    void givenCertificates_whenChecked_thenTheirEndAndAMissingNameAreFound() throws IOException {
+        Target target = node("control, gateway", "address.advertise = db1, gateway.public = \"db.example:6432\"");
+        Clock clock = Clock.systemUTC();
+        PlatformPki.open(Files.createDirectory(target.data()).resolve("pki"), clock)
+                .gatewayServer(List.of("db1"));
+        assertFinds(new CertificateCheck(target, clock).run(), Status.WARNING, "does not name db.example", "restart");
+        assertFinds(
+                new CertificateCheck(target, Clock.offset(clock, Duration.ofDays(720))).run(),
+                Status.WARNING,
+                "gateway-server expires",
+                "restart");
+        assertFinds(
+                new CertificateCheck(target, Clock.offset(clock, Duration.ofDays(740))).run(),
+                Status.PROBLEM,
+                "gateway-server expired",
+                "restart");
+    }
+
+    @Test
+    void givenACheckThatHangs_whenItsTimeIsOver_thenItIsAProblem() {
+        Check hanging = new Check() {
+            @Override
+            public String name() {
+                return "hanging";
+            }
+
+            @Override
+            public List<Finding> run() throws IOException {
+                try {
+                    new CountDownLatch(1).await();
+                    return List.of();
+                } catch (InterruptedException e) {
+                    throw new IOException(e);
+                }
+            }
+        };
+        assertFinds(Doctor.run(List.of(hanging), Duration.ZERO), Status.PROBLEM, "did not end", "does not answer");
+    }
+}

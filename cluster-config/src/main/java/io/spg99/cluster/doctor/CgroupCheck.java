@@ -26,7 +26,7 @@ record CgroupCheck(Target target) implements Check {
                         ? ok(who + " can limit the CPU and memory of each database")
                         : warning(
                                 who
-                                        + " has no writable cgroup v2, so no cgroup limits the CPU and memory of a database",
-                                "run it as the package's systemd service, or delegate the cpu and memory controllers to it"));
+                                        + " has no writable cgroup v2, so databases have no CPU or memory limit",
+                                "run it as the package's systemd service, or delegate a cgroup to it"));
     }
 }

@@ -17,7 +17,7 @@ record ClockCheck(String seed, int statusPort, Clock clock) implements Check {
 
     private static final String NAME = "clocks";
 
-    private static final int LIMIT_MILLIS = 3000;
+    private static final int LIMIT_MILLIS = 10_000;
 
     /** Times in logs, and the time of a restore, are off by this much. The header has whole seconds. */
     private static final Duration NOTICEABLE = Duration.ofSeconds(2);

@@ -1,5 +1,6 @@
 package io.spg99.cluster.doctor;
 
+import org.slf4j.LoggerFactory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.Network;
 import java.nio.file.Path;
@@ -50,6 +51,8 @@ public final class Doctor {
     }
 
     static List<Finding> run(List<Check> checks, Duration limit) {
+        // Logging that starts on several threads at once prints a warning about itself.
+        LoggerFactory.getLogger(Doctor.class).debug("running {} checks", checks.size());
         long end = System.nanoTime() + limit.toNanos();
         List<FutureTask<List<Finding>>> tasks = new ArrayList<>();
         for (Check check : checks) {

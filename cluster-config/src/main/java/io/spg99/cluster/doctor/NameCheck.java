@@ -69,7 +69,7 @@ record NameCheck(NodeFile file, Network network) implements Check {
                             .formatted(file.advertise()),
                     "set spg99.address.bind = \"::\"");
         }
-        String summary = "%s resolves to %s, and the node listens on %s"
+        String summary = "the node advertises %s (%s) and listens on %s"
                 .formatted(file.advertise(), advertised.getHostAddress(), listens);
         if (bound.isLoopbackAddress()) {
             return warning(

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks that a seed answers, and that no firewall drops the ports between nodes. It assumes this node's ports there. */
+/** Checks that a seed answers and that no firewall drops its ports, which are assumed to equal this node's. */
 record PeerCheck(String seed, Config settings, Network network) implements Check {
 
     private static final Duration LIMIT = Duration.ofSeconds(3);

@@ -1,5 +1,7 @@
 package io.spg99.cluster.doctor;
 
+import java.net.InetSocketAddress;
+import com.sun.net.httpserver.HttpServer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -106,7 +108,7 @@ class DoctorTest {
 
     @Test
     void givenATakenPort_whenChecked_thenItIsAProblemUnlessTheNodeRuns() throws IOException {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Target target = node(
                     "compute",
                     "address.advertise = 127.0.0.1, status.port = 0, cluster.port = " + taken.getLocalPort());
@@ -133,6 +135,23 @@ class DoctorTest {
                 Status.PROBLEM,
                 "600 s behind",
                 "NTP");
+    }
+
+    @Test
+    void givenAPeersStatusPort_whenAsked_thenItsDateHeaderIsCompared() throws IOException {
+        HttpServer peer = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        peer.createContext("/health", exchange -> {
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        peer.start();
+        try {
+            Clock late = Clock.offset(Clock.systemUTC(), Duration.ofHours(-1));
+            ClockCheck check = new ClockCheck("127.0.0.1:17355", peer.getAddress().getPort(), late);
+            assertFinds(check.run(), Status.PROBLEM, "ahead of this one", "NTP");
+        } finally {
+            peer.stop(0);
+        }
     }
 
     @Test

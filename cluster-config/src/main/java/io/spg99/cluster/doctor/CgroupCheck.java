@@ -25,8 +25,7 @@ record CgroupCheck(Target target) implements Check {
                 Cgroups.areAvailableTo(running.orElse(ProcessHandle.current().pid()))
                         ? ok(who + " can limit the CPU and memory of each database")
                         : warning(
-                                who
-                                        + " has no writable cgroup v2, so databases have no CPU or memory limit",
+                                who + " has no writable cgroup v2, so databases have no CPU or memory limit",
                                 "run it as the package's systemd service, or delegate a cgroup to it"));
     }
 }

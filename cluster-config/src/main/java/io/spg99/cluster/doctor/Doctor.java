@@ -1,6 +1,5 @@
 package io.spg99.cluster.doctor;
 
-import org.slf4j.LoggerFactory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.Network;
 import java.nio.file.Path;
@@ -12,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.LoggerFactory;
 
 /** Runs checks in parallel, each with a time limit. */
 public final class Doctor {

@@ -1,11 +1,10 @@
 package io.spg99.cluster.doctor;
 
-import java.net.InetSocketAddress;
-import com.sun.net.httpserver.HttpServer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.doctor.Finding.Status;
@@ -14,6 +13,7 @@ import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.pki.PlatformPki;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,7 +147,8 @@ class DoctorTest {
         peer.start();
         try {
             Clock late = Clock.offset(Clock.systemUTC(), Duration.ofHours(-1));
-            ClockCheck check = new ClockCheck("127.0.0.1:17355", peer.getAddress().getPort(), late);
+            ClockCheck check =
+                    new ClockCheck("127.0.0.1:17355", peer.getAddress().getPort(), late);
             assertFinds(check.run(), Status.PROBLEM, "ahead of this one", "NTP");
         } finally {
             peer.stop(0);

@@ -139,7 +139,7 @@ class DoctorTest {
 
     @Test
     void givenAPeersStatusPort_whenAsked_thenItsDateHeaderIsCompared() throws IOException {
-        HttpServer peer = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        HttpServer peer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         peer.createContext("/health", exchange -> {
             exchange.sendResponseHeaders(200, -1);
             exchange.close();

@@ -160,6 +160,11 @@ final class Api {
         // The key must not follow to wherever a redirect points.
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "*/*");
+        // A control node that waits for its catalog cannot check API keys, but must list nodes and let them join.
+        if (path.equals(KeyCommands.RECOVERY_PATH)
+                || (path.startsWith("/v2/nodes") && server.keyOrigin().equals(server.origin()))) {
+            server.nodeSecret().ifPresent(secret -> connection.setRequestProperty("Spg99-Node-Secret", secret));
+        }
         if (!server.key().isEmpty()) {
             connection.setRequestProperty("Authorization", "Bearer " + server.key());
         }
@@ -272,8 +277,13 @@ final class Api {
                         server.key().isEmpty()
                                 ? "%s requires an API key: set SPG99_TOKEN, or use 'spg99 login %s'"
                                         .formatted(server.url(), server.url())
-                                : "%s rejected the API key in %s: it is wrong, revoked or expired"
-                                        .formatted(server.url(), server.keyOrigin()));
+                                : "%s rejected the API key in %s: it is wrong, revoked or expired%s"
+                                        .formatted(
+                                                server.url(),
+                                                server.keyOrigin(),
+                                                server.nodeSecret().isPresent()
+                                                        ? "; 'spg99 key recover' creates a new one"
+                                                        : ""));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
                 Failure.failed(

@@ -6,6 +6,8 @@ import java.util.stream.Stream;
 /** {@code spg99 key …}. */
 final class KeyCommands {
 
+    static final String RECOVERY_PATH = "/v2/admin-keys";
+
     private static final String PERMISSIONS = "create_tenant, create_db, scale, delete";
 
     private KeyCommands() {}
@@ -28,7 +30,14 @@ final class KeyCommands {
                         .examples("monitoring", "ci --tenant acme --can create_db,delete --expires 30d"),
                 Command.of("key revoke", "ID", "Revoke an API key immediately.", KeyCommands::revoke)
                         .option("-y, --yes", "Do not ask for confirmation.")
-                        .examples("\"$KEY_ID\""));
+                        .examples("\"$KEY_ID\""),
+                Command.of(
+                                "key recover",
+                                "[NAME]",
+                                "Create an admin key without a key. Run it on a control node.",
+                                KeyCommands::recover)
+                        .option("--data DIR", "The data directory of the node, or of dev.")
+                        .examples("", "alice --data /srv/spg99"));
     }
 
     private static void list(Call call) {
@@ -51,6 +60,21 @@ final class KeyCommands {
         call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
         call.output().one(call.api().post("/v2/keys", body));
         call.caller().say("The secret is not shown again.");
+    }
+
+    private static void recover(Call call) {
+        Api api = call.value("--data")
+                .map(data -> new Api(Server.ofData(call.caller().directory().resolve(data)), call.command()))
+                .orElseGet(call::api);
+        if (api.server().nodeSecret().isEmpty()) {
+            throw Failure.notAllowed("cannot read secrets/node.secret of a running control node: run this command"
+                    + " on one, as the user that runs the node, and name its data directory with --data DIR");
+        }
+        call.output()
+                .one(api.post(
+                        RECOVERY_PATH,
+                        Json.object().with("name", call.optionalArgument(0).orElse("admin"))));
+        call.caller().say("The secret is not shown again. To use it, set SPG99_TOKEN or run 'spg99 login'.");
     }
 
     private static Json permissions(String words, boolean oneTenant) {

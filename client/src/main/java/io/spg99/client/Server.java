@@ -49,6 +49,25 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         return caller.variable(TOKEN).map(server::withKey).orElse(server);
     }
 
+    /** Returns the server that runs on this data directory. */
+    static Server ofData(Path data) {
+        return read(data.resolve("dev.json"));
+    }
+
+    /** Returns the secret of the node that wrote this server's {@code dev.json}, if this user can read it. */
+    Optional<String> nodeSecret() {
+        if (!origin.endsWith("dev.json")) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(
+                    Files.readString(Path.of(origin).resolveSibling("secrets").resolve("node.secret"))
+                            .strip());
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
     private Server withKey(String token) {
         return new Server(url, key(token, TOKEN), ca, apiCa, origin, TOKEN);
     }

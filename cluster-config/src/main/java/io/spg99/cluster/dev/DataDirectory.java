@@ -179,6 +179,12 @@ public final class DataDirectory implements AutoCloseable {
         return API_KEY_PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(secret(API_KEY, 32));
     }
 
+    /** Replaces the secret that {@link #apiKey} returns, and returns the new one. */
+    String replaceApiKey() throws IOException {
+        Files.delete(root.resolve("secrets").resolve(API_KEY));
+        return apiKey();
+    }
+
     public void keepApiKey(String apiKey) throws IOException {
         keep(API_KEY, Base64.getUrlDecoder().decode(apiKey.substring(API_KEY_PREFIX.length())));
     }

@@ -184,8 +184,17 @@ public final class DevPlatform {
                 Node node = Node.start(
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
-                return new DevPlatform(options, directory, node, pki, apiKey);
+                return new DevPlatform(
+                        options, directory, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
             }
+        }
+
+        /** The welcome, the demo database and the command line all need a valid key in {@code dev.json}. */
+        private String replaceKey(Node node) throws IOException {
+            String apiKey = directory.replaceApiKey();
+            node.ensureKey(apiKey);
+            progress.accept("The API key in dev.json was revoked, so dev.json gets a new one.");
+            return apiKey;
         }
 
         /** An option is easily forgotten, and the errors that follow would not say why they come. */

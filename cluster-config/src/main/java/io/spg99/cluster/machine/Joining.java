@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.node.AdminAccess;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.RoleIdentities;
 import io.spg99.cluster.pki.IssuedIdentities;
@@ -90,6 +91,7 @@ public final class Joining {
         if (isControl) {
             directory.keep(ClusterNode.MASTER_KEY, Base64.getDecoder().decode(text(papers, "master_key")));
             directory.keepApiKey(text(papers, "api_key"));
+            AdminAccess.requireCatalog(directory.root());
         }
         PlatformPki.adopt(pki, text(papers, "ca"), isControl ? Optional.of(text(papers, "ca_key")) : Optional.empty());
     }

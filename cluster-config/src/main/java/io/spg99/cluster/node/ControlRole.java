@@ -48,6 +48,9 @@ final class ControlRole {
     /** Null until the early or the full API listens. */
     private @Nullable ApiPort api;
 
+    /** Null until first used. */
+    private @Nullable ApiSettings apiSettings;
+
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
 
@@ -68,7 +71,9 @@ final class ControlRole {
                         admission(),
                         new NodeList(system),
                         earlyTokens,
-                        settings.secrets().apiKey())
+                        AdminAccess.requiresCatalog(settings.data())
+                                ? ""
+                                : settings.secrets().apiKey())
                 .start(system, apiSettings())
                 .toCompletableFuture()
                 .join();
@@ -77,10 +82,10 @@ final class ControlRole {
     /** Serves the whole API, and takes over the port of the early API if that was started. */
     void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
         this.catalog = catalog;
-        catalog.apiKeys()
-                .ensure("bootstrap", settings.secrets().apiKey())
-                .toCompletableFuture()
-                .join();
+        if (settings.member().tls().isPresent()) {
+            AdminAccess.requireCatalog(settings.data());
+        }
+        ensureKey(settings.secrets().apiKey());
         health.watch(catalog);
         startApi(
                 apiSettings(),
@@ -98,6 +103,25 @@ final class ControlRole {
                         Optional.of(settings.secrets().apiMark()),
                         databases));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+    }
+
+    /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */
+    void ensureKey(String apiKey) {
+        Objects.requireNonNull(catalog)
+                .apiKeys()
+                .ensure("bootstrap", apiKey)
+                .toCompletableFuture()
+                .join();
+    }
+
+    /** Blocks. */
+    boolean isValidKey(String apiKey) {
+        return Objects.requireNonNull(catalog)
+                .apiKeys()
+                .find(apiKey)
+                .toCompletableFuture()
+                .join()
+                .isPresent();
     }
 
     private void startApi(ApiSettings apiSettings, ApiServices services) {
@@ -135,9 +159,20 @@ final class ControlRole {
                 .join();
     }
 
+    /** The early and the full API share one port, and so their settings. */
     private ApiSettings apiSettings() throws IOException {
+        if (apiSettings == null) {
+            apiSettings = readApiSettings();
+        }
+        return apiSettings;
+    }
+
+    private ApiSettings readApiSettings() throws IOException {
         ApiSettings plain = ApiSettings.from(
-                node.config(), settings.member().bind(), settings.doors().http());
+                        node.config(),
+                        settings.member().bind(),
+                        settings.doors().http())
+                .withNodeSecret(AdminAccess.renewNodeSecret(settings.data()));
         return settings.member().tls().isPresent()
                 ? plain.withTls(IdentitySocketFactory.context(node.pki().gatewayServer(settings.externalHosts())))
                 : plain;

@@ -256,6 +256,16 @@ public final class Node {
         return control.credentials(tenant, database);
     }
 
+    /** Makes this secret a bootstrap API key, unless it was revoked. Needs the control role. */
+    public void ensureKey(String apiKey) {
+        control.ensureKey(apiKey);
+    }
+
+    /** Whether the catalog accepts this API key. Needs the control role. */
+    public boolean isValidKey(String apiKey) {
+        return control.isValidKey(apiKey);
+    }
+
     /** The node's metrics, in Prometheus' text format. */
     public String metrics() {
         return context.resources().meters().scrape();

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +24,8 @@ public final class ApiKeys {
 
     /** A key in use is written to no more often than this. */
     private static final Duration LAST_USED_STEP = Duration.ofMinutes(1);
+
+    private static final int ID_BYTES = 16;
 
     private static final String SELECT = "SELECT k.id, k.name, k.scope, k.tenant_id, t.name AS tenant, k.permissions,"
             + " k.created_at, k.expires_at, k.last_used_at"
@@ -38,13 +41,38 @@ public final class ApiKeys {
         this.clock = clock;
     }
 
-    /** Makes {@code apiKey} known as a global key with all permissions; repeating it is harmless. */
+    /** Makes {@code apiKey} a global key with all permissions, unless it was revoked. Repeating it is harmless. */
     public CompletionStage<Done> ensure(String name, String apiKey) {
-        ApiKey key = key(name, Scope.GLOBAL, Optional.empty(), EnumSet.allOf(Permission.class), Optional.empty());
+        ApiKey key = ensured(name, apiKey, clock.instant());
         return sql.transaction(connection -> {
-            insert(connection, key, apiKey, "ON CONFLICT (hash) DO NOTHING");
+            insert(connection, key, apiKey, "ON CONFLICT DO NOTHING");
+            completeEarlierRevocation(connection, apiKey);
             return Done.getInstance();
         });
+    }
+
+    /** Returns the key that {@link #ensure} stores. Its id follows from the secret, so it is known without a catalog. */
+    public static ApiKey ensured(String name, String apiKey, Instant createdAt) {
+        return new ApiKey(
+                HexFormat.of().formatHex(Secrets.hash("id of " + apiKey), 0, ID_BYTES),
+                name,
+                Scope.GLOBAL,
+                Optional.empty(),
+                Optional.empty(),
+                EnumSet.allOf(Permission.class),
+                createdAt,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /** Revokes the key if an earlier release did, which {@code revoked-keys.sql} records as the empty hash. */
+    private static void completeEarlierRevocation(Connection connection, String apiKey) throws SQLException {
+        try (PreparedStatement delete = connection.prepareStatement("""
+                WITH earlier AS (DELETE FROM catalog.revoked_key WHERE hash = '' RETURNING hash)
+                DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""")) {
+            delete.setBytes(1, Secrets.hash(apiKey));
+            delete.executeUpdate();
+        }
     }
 
     /** @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others */
@@ -224,7 +252,7 @@ public final class ApiKeys {
                 Optional.ofNullable(row.getTimestamp("last_used_at")).map(Timestamp::toInstant));
     }
 
-    /** Takes effect with the next request that brings the key. */
+    /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */
     public CompletionStage<Done> revoke(String id) {
         return sql.transaction(connection -> {
             try (PreparedStatement delete = connection.prepareStatement("DELETE FROM catalog.api_key WHERE id = ?")) {

@@ -49,7 +49,7 @@ public final class EarlyTokens implements NodeTokens {
             tokens.computeIfPresent(token, (known, terms) -> {
                 verdict.set(terms.verdict(roles, clock.instant()));
                 return verdict.get() instanceof Verdict.Good
-                        ? new Terms(terms.roles(), terms.expiresAt(), Optional.of(clock.instant()))
+                        ? new Terms(terms.roles(), terms.expiresAt(), Optional.of(clock.instant()), terms.keyId())
                         : terms;
             });
             return verdict.get();

@@ -63,6 +63,7 @@ final class Migrations {
                     statement.execute(script("indexes.sql"));
                     statement.execute(script("ended-sessions.sql"));
                     statement.execute(script("history.sql"));
+                    statement.execute(script("revoked-keys.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -18,6 +18,12 @@ final class NodeTokenRows implements NodeTokens {
     /** After its end: who comes late is told why it is refused. */
     private static final Duration REMEMBERED = Duration.ofDays(7);
 
+    /** Inserts nothing if the token's key has been revoked in the meantime. */
+    private static final String INSERT = """
+            INSERT INTO catalog.node_token (hash, roles, expires_at, used_at, key_id)
+            SELECT ?, ?, ?, ?, creator.id FROM (SELECT ?::text AS id) creator
+            WHERE creator.id IS NULL OR EXISTS (SELECT FROM catalog.api_key WHERE id = creator.id FOR KEY SHARE)""";
+
     private final Sql sql;
     private final Clock clock;
 
@@ -31,8 +37,7 @@ final class NodeTokenRows implements NodeTokens {
         return sql.transaction(connection -> {
             try (PreparedStatement clean =
                             connection.prepareStatement("DELETE FROM catalog.node_token WHERE expires_at < ?");
-                    PreparedStatement insert = connection.prepareStatement(
-                            "INSERT INTO catalog.node_token (hash, roles, expires_at, used_at) VALUES (?, ?, ?, ?)")) {
+                    PreparedStatement insert = connection.prepareStatement(INSERT)) {
                 clean.setTimestamp(1, Timestamp.from(clock.instant().minus(REMEMBERED)));
                 clean.executeUpdate();
                 insert.setBytes(1, Secrets.hash(token));
@@ -40,6 +45,7 @@ final class NodeTokenRows implements NodeTokens {
                         2, connection.createArrayOf("text", terms.roles().toArray()));
                 insert.setTimestamp(3, Timestamp.from(terms.expiresAt()));
                 insert.setTimestamp(4, terms.usedAt().map(Timestamp::from).orElse(null));
+                insert.setString(5, terms.keyId().orElse(null));
                 insert.executeUpdate();
                 return Done.getInstance();
             }

@@ -29,11 +29,16 @@ public interface NodeTokens {
      *
      * @param roles  that a node may have who uses it; none: any
      * @param usedAt empty until it is
+     * @param keyId  the API key that created it; the token ends when that key is revoked
      */
-    record Terms(Set<String> roles, Instant expiresAt, Optional<Instant> usedAt) {
+    record Terms(Set<String> roles, Instant expiresAt, Optional<Instant> usedAt, Optional<String> keyId) {
 
         public Terms {
             roles = Set.copyOf(roles);
+        }
+
+        public Terms(Set<String> roles, Instant expiresAt, Optional<Instant> usedAt) {
+            this(roles, expiresAt, usedAt, Optional.empty());
         }
 
         public Terms(Set<String> roles, Instant expiresAt) {

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * How the API is served.
@@ -15,6 +16,7 @@ import javax.net.ssl.SSLContext;
  * @param idleTimeout      of databases that are made without one; zero for never
  * @param requestTimeout   a request that takes longer is answered with 503
  * @param tls              empty: plain HTTP
+ * @param nodeSecret       empty: no request can prove access to the node
  */
 public record ApiSettings(
         String host,
@@ -22,7 +24,18 @@ public record ApiSettings(
         boolean lifecycleActions,
         Duration idleTimeout,
         Duration requestTimeout,
-        Optional<SSLContext> tls) {
+        Optional<SSLContext> tls,
+        Optional<NodeSecret> nodeSecret) {
+
+    public ApiSettings(
+            String host,
+            int port,
+            boolean lifecycleActions,
+            Duration idleTimeout,
+            Duration requestTimeout,
+            Optional<SSLContext> tls) {
+        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.empty());
+    }
 
     /** Plain HTTP. */
     public ApiSettings(String host, int port, boolean lifecycleActions, Duration idleTimeout, Duration requestTimeout) {
@@ -30,7 +43,16 @@ public record ApiSettings(
     }
 
     public ApiSettings withTls(SSLContext context) {
-        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, Optional.of(context));
+        return new ApiSettings(
+                host, port, lifecycleActions, idleTimeout, requestTimeout, Optional.of(context), nodeSecret);
+    }
+
+    public ApiSettings withNodeSecret(NodeSecret secret) {
+        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.of(secret));
+    }
+
+    boolean hasNodeSecret(HttpRequest request) {
+        return nodeSecret.filter(secret -> secret.isIn(request)).isPresent();
     }
 
     /** Reads {@code spg99.lifecycle}. */

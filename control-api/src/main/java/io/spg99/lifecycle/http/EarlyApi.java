@@ -2,14 +2,10 @@ package io.spg99.lifecycle.http;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.ApiKeys;
 import io.spg99.lifecycle.catalog.NodeTokens;
-import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +19,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * The routes that work before the catalog does. The catalog needs Safekeepers, so nodes must be able to join. All other
  * routes are unavailable until {@link HttpApi#follow} replaces this.
  *
- * @param apiKey the platform's first key, which is the only one known
+ * @param apiKey the platform's first key; empty if it may have been revoked. Then only the {@link NodeSecret} is valid.
  */
 public record EarlyApi(
         Health health,
@@ -41,7 +37,8 @@ public record EarlyApi(
                         new NodeRoutes(tokens, admission, secrets, settings, nodes).routes())
                 .flatMap(List::stream)
                 .toList();
-        return ApiPort.open(system, settings, new HttpApi(system, settings, routes, new EarlyRequestServices()));
+        return ApiPort.open(
+                system, settings, new HttpApi(system, settings, routes, new EarlyRequestServices(settings)));
     }
 
     @Override
@@ -51,28 +48,21 @@ public record EarlyApi(
 
     private final class EarlyRequestServices implements RequestServices {
 
-        @Override
-        public CompletionStage<Optional<ApiKey>> caller(Route route, HttpRequest request) {
-            if (route.access() == Route.Access.OPEN) {
-                return CompletableFuture.completedStage(Optional.empty());
-            }
-            if (!MessageDigest.isEqual(bytes(RequestServices.bearer(request)), bytes(apiKey))) {
-                throw notYet();
-            }
-            return CompletableFuture.completedStage(Optional.of(new ApiKey(
-                    "first",
-                    "first",
-                    Scope.GLOBAL,
-                    Optional.empty(),
-                    Optional.empty(),
-                    EnumSet.allOf(Permission.class),
-                    Instant.EPOCH,
-                    Optional.empty(),
-                    Optional.empty())));
+        private final ApiSettings settings;
+
+        EarlyRequestServices(ApiSettings settings) {
+            this.settings = settings;
         }
 
-        private static byte[] bytes(String text) {
-            return text.getBytes(StandardCharsets.UTF_8);
+        @Override
+        public CompletionStage<Optional<ApiKey>> caller(Route route, HttpRequest request) {
+            if (route.access() == Route.Access.OPEN || settings.hasNodeSecret(request)) {
+                return CompletableFuture.completedStage(Optional.empty());
+            }
+            if (!NodeSecret.same(RequestServices.bearer(request), apiKey)) {
+                throw notYet();
+            }
+            return CompletableFuture.completedStage(Optional.of(ApiKeys.ensured("first", apiKey, Instant.EPOCH)));
         }
 
         @Override

@@ -80,7 +80,7 @@ public final class HttpApi {
                         new AccountRoutes(services).routes(),
                         new UsageRoutes(services).routes(),
                         new MetricsRoutes(services).routes(),
-                        new KeyRoutes(services).routes(),
+                        new KeyRoutes(services, settings).routes(),
                         new TenantRoutes(services).routes(),
                         new AllDatabasesRoutes(services).routes(),
                         new DatabaseRoutes(services, settings).routes(),

@@ -2,10 +2,12 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.NewApiKey;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.Operation;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -35,8 +37,10 @@ final class KeyRoutes {
             Arrays.stream(Permission.values()).map(Permission::word).toList();
 
     private final Catalog catalog;
+    private final ApiSettings settings;
 
-    KeyRoutes(ApiServices services) {
+    KeyRoutes(ApiServices services, ApiSettings settings) {
+        this.settings = settings;
         this.catalog = services.catalog();
     }
 
@@ -46,6 +50,9 @@ final class KeyRoutes {
                         .accountWide()
                         .needs(Permission.values())
                         .body(List.of("name", "scope", "tenant", "permissions", "expires_at")),
+                Route.of(HttpMethods.POST, "/v2/admin-keys", this::recover)
+                        .open()
+                        .body(List.of("name")),
                 Route.of(HttpMethods.GET, "/v2/keys", this::list).accountWide().query("limit", "offset"),
                 Route.of(HttpMethods.GET, "/v2/keys/{key}", this::get),
                 Route.of(HttpMethods.DELETE, "/v2/keys/{key}", this::revoke)
@@ -84,11 +91,29 @@ final class KeyRoutes {
         }
         return tenant(scope, body)
                 .thenCompose(tenant -> catalog.apiKeys().create(name, scope, tenant, permissions, expiresAt))
-                .thenApply(made -> {
-                    Map<String, Object> json = json(made.key());
-                    json.put("secret", made.secret());
-                    return Responses.json(StatusCodes.CREATED, json);
-                });
+                .thenApply(KeyRoutes::created);
+    }
+
+    /** Creates an admin key for an operator who has none. The secret is sent only after the event is stored. */
+    private CompletionStage<HttpResponse> recover(ApiRequest request) {
+        if (!settings.hasNodeSecret(request.http())) {
+            throw ApiError.forbidden(
+                    "this request lacks the control node's current secret:"
+                            + " run 'spg99 key recover' on that node, as the user that runs the node",
+                    Map.of());
+        }
+        String name = request.body().label("name").orElse("admin");
+        Operation event = new Operation(
+                Instant.now(), Operation.KIND, "recoverKey", Optional.empty(), Optional.of(name), "node secret", "api");
+        return catalog.apiKeys()
+                .create(name, Scope.GLOBAL, Optional.empty(), Set.of(Permission.values()), Optional.empty())
+                .thenCompose(made -> catalog.events().add(event).thenApply(done -> created(made)));
+    }
+
+    private static HttpResponse created(NewApiKey made) {
+        Map<String, Object> json = json(made.key());
+        json.put("secret", made.secret());
+        return Responses.json(StatusCodes.CREATED, json);
     }
 
     private CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {

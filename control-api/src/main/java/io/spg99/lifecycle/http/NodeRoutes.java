@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.NodeTokens;
 import io.spg99.lifecycle.catalog.NodeTokens.Verdict;
 import io.spg99.lifecycle.catalog.Permission;
@@ -92,7 +93,9 @@ final class NodeRoutes {
 
     /** Who has it may become a control node, which sees everything: so only those make one who do. */
     private CompletionStage<HttpResponse> createToken(ApiRequest request) {
-        if (request.key().scope() != Scope.GLOBAL) {
+        // Only the early API has requests without a key here: they have shown the node's secret.
+        Optional<ApiKey> key = request.caller();
+        if (key.isPresent() && key.get().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(
                     "only a global API key can manage nodes: use one with scope global",
                     Map.of("scope", request.key().scope().word()));
@@ -107,13 +110,15 @@ final class NodeRoutes {
                             + " days: give an earlier time, or leave it out for one hour");
         }
         String token = new JoinToken(secrets.nodeToken(), admission.fingerprint(), admission.urls()).word();
-        return tokens.add(token, new NodeTokens.Terms(allowed, expiresAt)).thenApply(done -> {
-            Map<String, Object> json = new LinkedHashMap<>();
-            json.put("token", token);
-            json.put("roles", allowed.isEmpty() ? roles : allowed);
-            json.put("expires_at", expiresAt);
-            return Responses.json(StatusCodes.CREATED, json);
-        });
+        Instant end = key.flatMap(ApiKey::expiresAt).filter(expiresAt::isAfter).orElse(expiresAt);
+        return tokens.add(token, new NodeTokens.Terms(allowed, end, Optional.empty(), key.map(ApiKey::id)))
+                .thenApply(done -> {
+                    Map<String, Object> json = new LinkedHashMap<>();
+                    json.put("token", token);
+                    json.put("roles", allowed.isEmpty() ? roles : allowed);
+                    json.put("expires_at", end);
+                    return Responses.json(StatusCodes.CREATED, json);
+                });
     }
 
     private Set<String> roles(JsonBody body) {
@@ -171,7 +176,8 @@ final class NodeRoutes {
     private static void requireGood(Verdict verdict) {
         switch (verdict) {
             case Verdict.Good good -> {}
-            case Verdict.Unknown unknown -> throw refused("this token is unknown to the platform");
+            case Verdict.Unknown unknown ->
+                throw refused("this token is unknown to the platform, or the API key that created it was revoked");
             case Verdict.Used used ->
                 throw refused("this token was already used at " + used.at() + ", and is valid for one node only");
             case Verdict.Expired expired -> throw refused("this token expired at " + expired.at());

@@ -30,6 +30,10 @@ class EarlyApiTest {
     private static final TestApi API = serve();
 
     private static TestApi serve() {
+        return serve(KEY, TOKENS);
+    }
+
+    private static TestApi serve(String firstKey, EarlyTokens tokens) {
         ActorTestKit kit = ActorTestKit.create();
         EarlyApi early = new EarlyApi(
                 TreeMap::new,
@@ -38,8 +42,8 @@ class EarlyApiTest {
                 new Secrets(new SecureRandom()),
                 new FakeAdmission(),
                 List::of,
-                TOKENS,
-                KEY);
+                tokens,
+                firstKey);
         return new TestApi(
                 kit,
                 early.start(kit.system(), TestApi.SETTINGS)
@@ -69,7 +73,7 @@ class EarlyApiTest {
         assertEquals(403, join(used));
         String open = API.post("/v2/nodes/tokens", "{}").text("token");
 
-        ApiServices later = TestServices.with("spg99_key", TreeMap::new);
+        ApiServices later = TestServices.with(KEY, TreeMap::new);
         TOKENS.moveTo(later.catalog().nodeTokens()).toCompletableFuture().join();
         assertInstanceOf(Verdict.Used.class, check(later, used));
         assertInstanceOf(Verdict.Good.class, check(later, open));
@@ -114,5 +118,20 @@ class EarlyApiTest {
         assertTrue(Set.of(503, 200).containsAll(statuses), statuses::toString);
         early.close();
         later.catalog().close();
+    }
+
+    @Test
+    void givenThatTheFirstKeyMayBeRevoked_thenOnlyTheNodeSecretCreatesTokens() {
+        try (TestApi early = serve("", new EarlyTokens(Clock.systemUTC()))) {
+            assertEquals(503, early.post("/v2/nodes/tokens", "{}").status());
+            assertEquals(
+                    503,
+                    early.send("POST", "/v2/nodes/tokens", "{}", NodeSecret.HEADER, "wrong")
+                            .status());
+            assertEquals(
+                    201,
+                    early.send("POST", "/v2/nodes/tokens", "{}", NodeSecret.HEADER, TestApi.NODE_SECRET)
+                            .status());
+        }
     }
 }

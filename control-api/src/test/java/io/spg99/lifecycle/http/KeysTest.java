@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.EventRows;
+import io.spg99.lifecycle.catalog.NodeTokens;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.DatabaseChange;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -255,5 +257,56 @@ class KeysTest {
                         follower.anyMatch(event -> event.path("tenant").asText().equals("future")));
             }
         }
+    }
+
+    @Test
+    void givenARevokedBootstrapKey_whenANodeInsertsItAgain_thenItAndItsJoinTokensStayInvalid() {
+        String secret = SERVICES.secrets().apiKey();
+        SERVICES.catalog()
+                .apiKeys()
+                .ensure("bootstrap", secret)
+                .toCompletableFuture()
+                .join();
+        TestApi first = API.with(secret);
+        String token = first.post("/v2/nodes/tokens", "{}").text("token");
+        assertEquals(new NodeTokens.Verdict.Good(), verdict(token));
+
+        assertEquals(
+                200,
+                API.delete("/v2/keys/" + first.get("/v2/keys/current").text("id"))
+                        .status());
+        SERVICES.catalog()
+                .apiKeys()
+                .ensure("bootstrap", secret)
+                .toCompletableFuture()
+                .join();
+
+        assertEquals(401, first.get("/v2/keys/current").status());
+        assertEquals(new NodeTokens.Verdict.Unknown(), verdict(token));
+    }
+
+    private static NodeTokens.Verdict verdict(String token) {
+        return SERVICES.catalog()
+                .nodeTokens()
+                .check(token, Set.of("compute"))
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Test
+    void onlyTheNodeSecretRecoversAnAdminKey_andTheEventLogHasIt() {
+        assertEquals(403, API.post("/v2/admin-keys", "{}").status());
+        assertEquals(
+                403,
+                API.send("POST", "/v2/admin-keys", "{}", NodeSecret.HEADER, "wrong")
+                        .status());
+
+        TestApi.Answer made =
+                API.with("lost").send("POST", "/v2/admin-keys", "{}", NodeSecret.HEADER, TestApi.NODE_SECRET);
+
+        assertEquals(
+                "global", API.with(made.text("secret")).get("/v2/keys/current").text("scope"));
+        assertTrue(SERVICES.catalog().events().after(0, Integer.MAX_VALUE).toCompletableFuture().join().stream()
+                .anyMatch(event -> event.json().contains("recoverKey")));
     }
 }

@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
 /** The API over a socket, as the holder of one key sees it. */
 record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) implements AutoCloseable {
 
-    static final ApiSettings SETTINGS =
-            new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), Duration.ofSeconds(10));
+    static final String NODE_SECRET = "secret-of-the-node";
+
+    static final ApiSettings SETTINGS = new ApiSettings(
+                    "127.0.0.1", 0, true, Duration.ofMinutes(5), Duration.ofSeconds(10))
+            .withNodeSecret(new NodeSecret(NODE_SECRET));
 
     record Answer(int status, String body, HttpResponse<String> raw) {
         JsonNode json() {

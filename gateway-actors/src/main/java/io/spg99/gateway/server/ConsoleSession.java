@@ -54,6 +54,12 @@ final class ConsoleSession extends ByteToMessageDecoder {
     /** Longest wait for what a command asks for, beyond its own limit. */
     private static final Duration GRACE = Duration.ofSeconds(10);
 
+    /** An open session goes on if the catalog does not answer in this time: it may be needed to repair an outage. */
+    private static final Duration RECHECK_LIMIT = Duration.ofSeconds(2);
+
+    private static final SqlError KEY_ENDED = new SqlError(
+            "28000", "the API key of this session was revoked or has expired", "Connect with another key.");
+
     private enum State {
         PASSWORD,
         CHECKING,
@@ -67,6 +73,9 @@ final class ConsoleSession extends ByteToMessageDecoder {
     private final FrameDecoder frames = new FrameDecoder(MAX_MESSAGE);
 
     private State state = State.PASSWORD;
+
+    /** Checked again before each statement, because it may have been revoked or may have expired. */
+    private String apiKey = "";
     /** After an error in the extended protocol, up to the Sync. */
     private boolean skipping;
 
@@ -99,13 +108,13 @@ final class ConsoleSession extends ByteToMessageDecoder {
             connection.fatal(SqlError.protocolViolation("expected a password"));
             return;
         }
-        String apiKey = text(body);
+        apiKey = text(body);
         state = State.CHECKING;
         Duration delay = gateway.backoff().delay(connection.channel.remoteAddress(), user);
-        connection.after(delay, () -> check(ctx, apiKey));
+        connection.after(delay, () -> check(ctx));
     }
 
-    private void check(ChannelHandlerContext ctx, String apiKey) {
+    private void check(ChannelHandlerContext ctx) {
         if (connection.closing()) {
             return;
         }
@@ -351,6 +360,22 @@ final class ConsoleSession extends ByteToMessageDecoder {
     /** @param answered gets what writes the answer, without what comes before and after it; on the event loop */
     private void run(ChannelHandlerContext ctx, Portal portal, Consumer<Consumer<ByteBuf>> answered) {
         state = State.BUSY;
+        gateway.tenants()
+                .isAdministrator(apiKey)
+                .toCompletableFuture()
+                .copy()
+                .orTimeout(RECHECK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(unanswered -> true)
+                .thenAccept(valid -> ctx.executor().execute(() -> {
+                    if (valid) {
+                        execute(ctx, portal, answered);
+                    } else {
+                        connection.fatal(KEY_ENDED);
+                    }
+                }));
+    }
+
+    private void execute(ChannelHandlerContext ctx, Portal portal, Consumer<Consumer<ByteBuf>> answered) {
         answer(portal)
                 .toCompletableFuture()
                 .orTimeout(gateway.settings().pool().freezeTimeout().plus(GRACE).toMillis(), TimeUnit.MILLISECONDS)

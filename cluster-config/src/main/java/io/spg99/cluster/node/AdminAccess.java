@@ -1,0 +1,39 @@
+package io.spg99.cluster.node;
+
+import io.spg99.cluster.files.DurableFiles;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.http.NodeSecret;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+
+/** The files with which a control node decides who is an administrator when the catalog cannot. All methods block. */
+public final class AdminAccess {
+
+    /** Exists once the platform may have a catalog, in which the bootstrap key may be revoked. */
+    private static final String CATALOG_MARK = "catalog.opened";
+
+    private AdminAccess() {}
+
+    /** Writes a new {@code secrets/node.secret}, which {@code spg99 key recover} reads. */
+    static NodeSecret renewNodeSecret(Path data) throws IOException {
+        String secret = new Secrets(new SecureRandom()).nodeToken();
+        Path secrets = data.resolve("secrets");
+        DurableFiles.createPrivateDirectory(secrets);
+        DurableFiles.writePrivate(secrets.resolve("node.secret"), secret.getBytes(StandardCharsets.US_ASCII));
+        return new NodeSecret(secret);
+    }
+
+    /** From now on, this node accepts the bootstrap key only if the catalog does. */
+    public static void requireCatalog(Path data) throws IOException {
+        if (!requiresCatalog(data)) {
+            DurableFiles.write(data.resolve(CATALOG_MARK), new byte[0]);
+        }
+    }
+
+    static boolean requiresCatalog(Path data) {
+        return Files.exists(data.resolve(CATALOG_MARK));
+    }
+}

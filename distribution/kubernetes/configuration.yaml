@@ -12,6 +12,8 @@ data:
       safekeeper.id = sk${?SPG99_INDEX}
       # What DSNs name: an address of the service spg99-gateway that clients reach.
       gateway.public = "spg99-gateway:5432"
+      # The names of the Service of the API. Add others by which clients reach it, such as spg99-api.NAMESPACE.svc.
+      tls.extra-names = ["spg99-api"]
       # Its keys are in the Secret spg99-object-storage.
       object-storage { kind = s3, s3 { bucket = spg99, region = eu-central-1 } }
     }

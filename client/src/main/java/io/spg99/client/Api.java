@@ -55,6 +55,11 @@ final class Api {
         this.command = command;
         // A POST whose answer is lost may have been done: the JDK would send it again by itself.
         System.setProperty("sun.net.http.retryPost", "false");
+        if (server.apiCa().isPresent()) {
+            // Names the trusted CA in the handshake, so that the API shows the generated certificate.
+            // The JDK reads this once, before its first handshake.
+            System.setProperty("jdk.tls.client.enableCAExtension", "true");
+        }
     }
 
     /** An answer, whatever its status. */

@@ -1,7 +1,10 @@
 package io.spg99.client;
 
+import java.net.InetAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,8 +15,17 @@ import java.util.stream.Stream;
  * How to reach one database, in the forms that programs want.
  *
  * @param ca the Gateway's certificate authority, if it is on this machine
+ * @param serverName the TLS server name that selects the certificate from that authority; empty if any name does
  */
-record Dsn(String uri, String host, int port, String user, String password, String database, Optional<Path> ca) {
+record Dsn(
+        String uri,
+        String host,
+        int port,
+        String user,
+        String password,
+        String database,
+        Optional<Path> ca,
+        String serverName) {
 
     static Command command() {
         return Command.of(
@@ -26,11 +38,8 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
     static Dsn of(Call call) {
         DatabaseName name = call.database();
         call.api().get(name.path());
-        String template = call.api()
-                .get(Api.path("v2", "tenants", name.tenant(), "credentials"))
-                .get("dsn_template")
-                .text();
-        String uri = template.replace("{database}", name.database());
+        Json credentials = call.api().get(Api.path("v2", "tenants", name.tenant(), "credentials"));
+        String uri = credentials.get("dsn_template").text().replace("{database}", name.database());
         URI parts = URI.create(uri);
         String[] login = String.valueOf(parts.getUserInfo()).split(":", 2);
         if (parts.getHost() == null || login.length != 2) {
@@ -43,7 +52,8 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                 login[0],
                 login[1],
                 name.database(),
-                call.api().server().ca());
+                call.api().server().ca(),
+                credentials.get("platform_server_name").text());
     }
 
     private static void print(Call call) {
@@ -157,7 +167,8 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
      * program.
      */
     String script(String program, List<String> arguments) {
-        Stream<String> checked = ca.map(file -> Stream.of("PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + file))
+        Stream<String> checked = ca.map(
+                        file -> Stream.concat(Stream.of("PGSSLMODE=verify-ca", "PGSSLROOTCERT=" + file), namedHost()))
                 .orElse(Stream.empty());
         String environment = Stream.concat(variables(), checked)
                 .map(pair -> "export " + quoted(pair) + "\n")
@@ -168,6 +179,23 @@ record Dsn(String uri, String host, int port, String user, String password, Stri
                         .map(Dsn::quoted)
                         .collect(Collectors.joining(" "))
                 + "\n";
+    }
+
+    /** libpq sends PGHOST as the TLS server name, and connects to PGHOSTADDR. */
+    private Stream<String> namedHost() {
+        if (serverName.isEmpty()) {
+            return Stream.empty();
+        }
+        try {
+            List<String> addresses = Stream.of(InetAddress.getAllByName(host))
+                    .map(InetAddress::getHostAddress)
+                    .toList();
+            return Stream.of(
+                    "PGHOST=" + String.join(",", Collections.nCopies(addresses.size(), serverName)),
+                    "PGHOSTADDR=" + String.join(",", addresses));
+        } catch (UnknownHostException e) {
+            throw Failure.unavailable("the Gateway's host %s does not exist".formatted(host));
+        }
     }
 
     /** The launcher tells a script from a help page by this first line. */

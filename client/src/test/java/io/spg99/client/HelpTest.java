@@ -77,8 +77,8 @@ class HelpTest {
             frobnicate              | unknown command 'frobnicate'; 'spg99 --help' lists the commands
             db craete a/b           | unknown command 'db craete'; did you mean 'spg99 db create'?
             help tenant cred        | unknown command 'tenant cred'; did you mean 'spg99 tenant credentials'?
-            key rotate              | unknown command 'key rotate'; use one of list, create, revoke
-            key                     | 'spg99 key' needs a command: list, create, revoke
+            key rotate              | unknown command 'key rotate'; use one of list, create, revoke, recover
+            key                     | 'spg99 key' needs a command: list, create, revoke, recover
             db set a/b --idle=5m    | 'spg99 db set' has no option --idle; did you mean --idle-timeout?
             db stop a/b -wait       | 'spg99 db stop' has no option -wait; did you mean --wait?
             nodes --all             | 'spg99 nodes' has no option --all; its options are --output, --profile, --help

@@ -10,6 +10,7 @@ import io.spg99.cluster.node.Node;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.SystemTimeline;
@@ -275,9 +276,12 @@ public final class DevPlatform {
             // It was made with what the option was then.
             DemoDatabase.setIdleTimeout(apiUrl, apiKey, TENANT, DATABASE, options.idleTimeout());
         }
+        // With the operator's certificate, a line that names the platform's CA would not connect.
+        Optional<Path> ca = OperatorCertificate.isSet(SettingsFile.withDefaults(options.settings()))
+                ? Optional.empty()
+                : Optional.of(pki.caCertificate());
         return node.credentials(TENANT, DATABASE)
-                .map(login -> new ConnectionLines(
-                        gateway(), login.pgUser(), login.password(), Optional.of(pki.caCertificate())));
+                .map(login -> new ConnectionLines(gateway(), login.pgUser(), login.password(), ca));
     }
 
     /** Stops and wakes the demo database {@code rounds} times, for the sake of what the JVM learns by it. */

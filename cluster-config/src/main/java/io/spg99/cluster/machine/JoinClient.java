@@ -49,6 +49,9 @@ final class JoinClient {
 
     JoinClient(JoinToken token) {
         this.token = token;
+        // Names the trusted CA in the handshake, so that the API shows the generated certificate.
+        // The JDK reads this once, before its first handshake.
+        System.setProperty("jdk.tls.client.enableCAExtension", "true");
     }
 
     private record Answer(int status, String text) {}

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -48,19 +49,21 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
 
     private final IssuedIdentities identities;
     private final Collection<String> names;
+    private final List<String> hosts;
     private final Executor blocking;
     private final Clock clock;
     private Optional<ActorRef<CertificateIssuer.Request>> issuer = Optional.empty();
 
     /**
      * @param names    of the identities that the node needs
+     * @param hosts    that the certificate for clients must name
      * @param blocking for files
      */
     static Behavior<Message> create(
-            IssuedIdentities identities, Collection<String> names, Executor blocking, Clock clock) {
+            IssuedIdentities identities, Collection<String> names, List<String> hosts, Executor blocking, Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(Look.INSTANCE, LOOK_EVERY);
-            return new CertificateRenewal(context, identities, names, blocking, clock);
+            return new CertificateRenewal(context, identities, names, hosts, blocking, clock);
         }));
     }
 
@@ -68,12 +71,14 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
             ActorContext<Message> context,
             IssuedIdentities identities,
             Collection<String> names,
+            List<String> hosts,
             Executor blocking,
             Clock clock) {
         super(context);
         context.setLoggerName(CertificateRenewal.class);
         this.identities = identities;
         this.names = names;
+        this.hosts = hosts;
         this.blocking = blocking;
         this.clock = clock;
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
@@ -109,7 +114,11 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
 
     private void look() {
         if (issuer.isPresent()) {
-            pipe(() -> new Due(identities.due(names, clock), identities.hosts()));
+            pipe(() -> new Due(
+                    identities.due(names, hosts, clock),
+                    Stream.concat(identities.hosts().stream(), hosts.stream())
+                            .distinct()
+                            .toList()));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.pki.ApiCertificates;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
@@ -13,6 +15,7 @@ import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.storage.replication.IdentitySocketFactory;
+import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.SecureRandom;
@@ -25,10 +28,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import javax.net.ssl.SSLContext;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContext;
 
 /** Serves the HTTP API of a control node, and runs the reconciler that keeps the catalog up to date. */
 final class ControlRole {
@@ -173,9 +178,26 @@ final class ControlRole {
                         settings.member().bind(),
                         settings.doors().http())
                 .withNodeSecret(AdminAccess.renewNodeSecret(settings.data()));
-        return settings.member().tls().isPresent()
-                ? plain.withTls(IdentitySocketFactory.context(node.pki().gatewayServer(settings.externalHosts())))
-                : plain;
+        ApiSettings chosen = OperatorCertificate.isSet(node.config()) ? plain.withOperatorCertificate() : plain;
+        return settings.member().tls().isPresent() ? chosen.withTls(tls()) : chosen;
+    }
+
+    private SSLContext tls() throws IOException {
+        TlsIdentity generated = node.pki().gatewayServer(settings.externalHosts());
+        Optional<OperatorCertificate> operators = OperatorCertificate.of(node.config());
+        if (operators.isEmpty()) {
+            return IdentitySocketFactory.context(generated);
+        }
+        ApiCertificates certificates =
+                new ApiCertificates(generated, operators.get().refresh());
+        Duration interval = node.config().getDuration("spg99.gateway.tls.reload-interval");
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        interval,
+                        interval,
+                        () -> certificates.use(operators.get().refresh()),
+                        ExecutionContext.fromExecutor(node.resources().blocking()));
+        return certificates.context();
     }
 
     private Admission admission() {

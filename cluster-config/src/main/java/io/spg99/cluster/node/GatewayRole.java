@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.server.GatewayServer;
@@ -56,7 +57,8 @@ final class GatewayRole {
                 "tls.backend-ca", clientIdentity.ca().toString(),
                 "tls.backend-name", TlsIdentity.SERVER_NAME);
         return GatewaySettings.from(
-                ConfigFactory.parseMap(overrides).withFallback(node.config().getConfig("spg99.gateway")));
+                ConfigFactory.parseMap(overrides).withFallback(node.config().getConfig("spg99.gateway")),
+                OperatorCertificate.of(node.config()).map(certificate -> certificate::refresh));
     }
 
     private static void warmUp(GatewaySettings settings) {

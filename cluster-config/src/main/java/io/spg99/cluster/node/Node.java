@@ -214,6 +214,7 @@ public final class Node {
                     CertificateRenewal.create(
                             issued,
                             RoleIdentities.names(settings.member().roles()),
+                            settings.externalHosts(),
                             context.resources().blocking(),
                             Clock.systemUTC()),
                     "certificate-renewal");

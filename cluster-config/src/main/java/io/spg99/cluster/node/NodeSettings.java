@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import com.typesafe.config.Config;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.file.Path;
@@ -76,7 +77,11 @@ public record NodeSettings(
 
     /** The host names under which external clients may reach this node; its server certificate names them all. */
     List<String> externalHosts() {
-        return Stream.concat(Stream.of(member.host()), Doors.host(doors.gatewayAddress()).stream())
+        Config own = member.settings();
+        List<String> extra =
+                own.hasPath(SettingsFile.EXTRA_NAMES) ? own.getStringList(SettingsFile.EXTRA_NAMES) : List.of();
+        return Stream.of(Stream.of(member.host()), Doors.host(doors.gatewayAddress()).stream(), extra.stream())
+                .flatMap(names -> names)
                 .distinct()
                 .toList();
     }

@@ -7,7 +7,10 @@ import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
 import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.OperatorCertificate;
+import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.model.IdleTimeout;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -27,8 +30,8 @@ public final class SettingsFile {
     static final Map<String, String> DECIDED = Map.of(
             "spg99.gateway.host", "the node's own address is used",
             "spg99.gateway.port", "use --gateway-port",
-            "spg99.gateway.tls.server-certificate", "the certificates in the data directory are used",
-            "spg99.gateway.tls.server-key", "the certificates in the data directory are used",
+            "spg99.gateway.tls.server-certificate", "use spg99.tls.certificate",
+            "spg99.gateway.tls.server-key", "use spg99.tls.key",
             "spg99.gateway.tls.client-certificate", "the certificates in the data directory are used",
             "spg99.gateway.tls.client-key", "the certificates in the data directory are used",
             "spg99.gateway.tls.backend-ca", "the certificates in the data directory are used",
@@ -46,6 +49,8 @@ public final class SettingsFile {
             "spg99.pageserver.port",
             "spg99.safekeeper.id",
             "spg99.safekeeper.port");
+
+    static final String EXTRA_NAMES = "spg99.tls.extra-names";
 
     private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
 
@@ -124,7 +129,25 @@ public final class SettingsFile {
                         throw wrong(file, origin, path, "is not a setting; did you mean spg99." + path + "?");
                     }
                 });
+        checkTls(file, settings, defaults);
         return settings;
+    }
+
+    private static void checkTls(Path file, Config settings, Config defaults) {
+        Config all = settings.withFallback(defaults);
+        try {
+            OperatorCertificate.of(all);
+        } catch (IOException e) {
+            throw wrong(file, settings, OperatorCertificate.CERTIFICATE, "cannot be used: " + e.getMessage());
+        }
+        if (!(all.getAnyRef(EXTRA_NAMES) instanceof List<?> names)
+                || !names.stream().allMatch(name -> name instanceof String text && PlatformPki.isHost(text))) {
+            throw wrong(
+                    file,
+                    settings,
+                    EXTRA_NAMES,
+                    "must list DNS names or IP addresses without ports, as in [\"db.example.com\"]");
+        }
     }
 
     private static void check(Path file, String path, ConfigValue value, Config settings, Config defaults) {

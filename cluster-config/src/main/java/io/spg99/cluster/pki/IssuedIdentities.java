@@ -41,9 +41,17 @@ public record IssuedIdentities(Path directory) implements Identities {
      * @param names the identities to check
      */
     public Map<String, SigningRequest> due(Collection<String> names, Clock clock) throws IOException {
+        return due(names, List.of(), clock);
+    }
+
+    /** Also renews the certificate for clients if it lacks one of {@code hosts}. */
+    public Map<String, SigningRequest> due(Collection<String> names, List<String> hosts, Clock clock)
+            throws IOException {
         Map<String, SigningRequest> due = new TreeMap<>();
         for (String name : names) {
-            if (PlatformPki.isDue(identity(name).certificate(), clock)) {
+            Path certificate = identity(name).certificate();
+            if (PlatformPki.isDue(certificate, clock)
+                    || (name.equals(PlatformPki.GATEWAY_SERVER) && !PlatformPki.covers(certificate, hosts))) {
                 due.put(name, SigningRequest.make());
             }
         }
@@ -73,6 +81,9 @@ public record IssuedIdentities(Path directory) implements Identities {
         if (!Files.exists(identity.certificate())) {
             throw new IOException("this node has no certificate for that role, so run 'spg99 join' again: missing="
                     + identity.certificate().getFileName());
+        }
+        if (name.equals(PlatformPki.GATEWAY_SERVER)) {
+            PlatformPki.requireGenerated(identity.certificate());
         }
         return identity;
     }

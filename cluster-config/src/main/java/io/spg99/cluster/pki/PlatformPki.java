@@ -43,6 +43,7 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /**
  * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed at a
@@ -57,6 +58,7 @@ public final class PlatformPki implements Identities {
     static final String CA = "ca.crt";
     private static final String CA_KEY = "ca.key";
 
+    private static final String CA_NAME = "CN=SPG99 CA ";
     private static final int CA_DAYS = 3650;
     private static final int CERTIFICATE_DAYS = 730;
     private static final int RENEW_DAYS = 365;
@@ -96,7 +98,7 @@ public final class PlatformPki implements Identities {
         if (!Files.exists(certificate)) {
             KeyPair pair = EcKeys.pair();
             // A number of its own tells the authorities of different installations apart in a trust store.
-            X500Name name = new X500Name("CN=SPG99 CA %08x".formatted(RANDOM.nextInt()));
+            X500Name name = new X500Name(CA_NAME + "%08x".formatted(RANDOM.nextInt()));
             X509v3CertificateBuilder builder = builder(name, name, pair.getPublic(), clock, CA_DAYS)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
@@ -170,6 +172,7 @@ public final class PlatformPki implements Identities {
 
     @Override
     public TlsIdentity gatewayServer(List<String> hosts) throws IOException {
+        requireGenerated(files(directory, GATEWAY_SERVER).certificate());
         return identity(GATEWAY_SERVER, Subject.gatewayServer(hosts));
     }
 
@@ -347,6 +350,35 @@ public final class PlatformPki implements Identities {
             throws GeneralSecurityException, OperatorCreationException {
         return new JcaX509CertificateConverter()
                 .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+    }
+
+    /** Refuses a certificate that an operator has copied over a generated one, because a renewal would destroy it. */
+    static void requireGenerated(Path certificate) throws IOException {
+        try {
+            if (!Files.exists(certificate)
+                    || readCertificate(certificate)
+                            .getIssuerX500Principal()
+                            .getName()
+                            .startsWith(CA_NAME)) {
+                return;
+            }
+        } catch (GeneralSecurityException e) {
+            // The platform writes only files that it can read, so the same advice holds.
+        }
+        throw new IOException(
+                ("%s is not a certificate that the platform generated: move it and its key to another directory, and name them in %s and %s; a node without the role control must then run 'spg99 join' again")
+                        .formatted(certificate, OperatorCertificate.CERTIFICATE, OperatorCertificate.KEY));
+    }
+
+    /** Whether a certificate can have this name: an IP address, or a DNS name that may begin with a wildcard. */
+    public static boolean isHost(String name) {
+        return isAddress(name) ? IPAddress.isValid(name) : name.matches("(\\*\\.)?[\\w-][\\w.-]{0,252}");
+    }
+
+    /** Whether the certificate has all these names. */
+    static boolean covers(Path certificate, List<String> names) throws IOException {
+        return issuedFor(certificate)
+                .containsAll(names.stream().map(PlatformPki::normalized).toList());
     }
 
     private static boolean isAddress(String name) {

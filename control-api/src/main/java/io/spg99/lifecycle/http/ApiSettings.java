@@ -17,6 +17,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  * @param requestTimeout   a request that takes longer is answered with 503
  * @param tls              empty: plain HTTP
  * @param nodeSecret       empty: no request can prove access to the node
+ * @param operatorCertificate whether clients get the operator's certificate instead of the generated one
  */
 public record ApiSettings(
         String host,
@@ -25,7 +26,8 @@ public record ApiSettings(
         Duration idleTimeout,
         Duration requestTimeout,
         Optional<SSLContext> tls,
-        Optional<NodeSecret> nodeSecret) {
+        Optional<NodeSecret> nodeSecret,
+        boolean operatorCertificate) {
 
     public ApiSettings(
             String host,
@@ -34,7 +36,7 @@ public record ApiSettings(
             Duration idleTimeout,
             Duration requestTimeout,
             Optional<SSLContext> tls) {
-        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.empty());
+        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.empty(), false);
     }
 
     /** Plain HTTP. */
@@ -44,11 +46,30 @@ public record ApiSettings(
 
     public ApiSettings withTls(SSLContext context) {
         return new ApiSettings(
-                host, port, lifecycleActions, idleTimeout, requestTimeout, Optional.of(context), nodeSecret);
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                Optional.of(context),
+                nodeSecret,
+                operatorCertificate);
     }
 
     public ApiSettings withNodeSecret(NodeSecret secret) {
-        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.of(secret));
+        return new ApiSettings(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                tls,
+                Optional.of(secret),
+                operatorCertificate);
+    }
+
+    public ApiSettings withOperatorCertificate() {
+        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true);
     }
 
     boolean hasNodeSecret(HttpRequest request) {

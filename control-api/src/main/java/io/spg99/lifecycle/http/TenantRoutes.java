@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Page;
@@ -27,9 +28,11 @@ final class TenantRoutes {
     private final Catalog catalog;
     private final Databases databases;
     private final ApiServices services;
+    private final ApiSettings settings;
     private final KeyedSerializer changes = new KeyedSerializer();
 
-    TenantRoutes(ApiServices services) {
+    TenantRoutes(ApiServices services, ApiSettings settings) {
+        this.settings = settings;
         this.services = services;
         this.catalog = services.catalog();
         this.databases = services.databases();
@@ -178,6 +181,9 @@ final class TenantRoutes {
         json.put("pg_password", credentials.password());
         json.put("dsn_template", lines.dsn("{database}"));
         json.put("connect", lines.of("{database}"));
+        if (settings.operatorCertificate()) {
+            json.put("platform_server_name", Protocol.PLATFORM_SERVER_NAME);
+        }
         return json;
     }
 }

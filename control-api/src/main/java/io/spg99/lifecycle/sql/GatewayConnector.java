@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -121,6 +122,8 @@ final class GatewayConnector {
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         // TLS from the first byte on, without a request for it.
         parameters.setApplicationProtocols(new String[] {Protocol.ALPN});
+        // The certificate lacks this name, so the JDK checks it against the host.
+        parameters.setServerNames(List.of(new SNIHostName(Protocol.PLATFORM_SERVER_NAME)));
         engine.setSSLParameters(parameters);
         engine.setUseClientMode(true);
         return engine;

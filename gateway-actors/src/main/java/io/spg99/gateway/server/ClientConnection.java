@@ -1,9 +1,13 @@
 package io.spg99.gateway.server;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
+import io.netty.handler.ssl.SniHandler;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
@@ -29,6 +33,9 @@ final class ClientConnection {
     /** A client that does not read its last error is closed without having read it. */
     private static final Duration LAST_WORDS = Duration.ofSeconds(3);
 
+    /** Bytes. A ClientHello with post-quantum key shares has about 2,000. */
+    private static final int MAX_CLIENT_HELLO = 16 * 1024;
+
     private static final RefusalLog REFUSALS = new RefusalLog(System::nanoTime);
 
     private static final String WRONG_PASSWORD = "28P01";
@@ -40,8 +47,8 @@ final class ClientConnection {
 
     final GatewayContext gateway;
     final Channel channel;
-    /** The certificates at the time of the accept, because channel binding depends on them. */
-    final TlsContexts tls;
+    /** The certificate that this client has seen, because channel binding depends on it. */
+    TlsContexts.Shown tls;
     /** For the log. */
     final String id;
 
@@ -59,7 +66,7 @@ final class ClientConnection {
     ClientConnection(GatewayContext gateway, Channel channel, boolean admitted) {
         this.gateway = gateway;
         this.channel = channel;
-        tls = gateway.tls();
+        tls = gateway.tls().generated;
         id = Long.toHexString(gateway.ids().incrementAndGet());
         countedIn = admitted ? gateway.preAuth() : null;
         loginTimeout = after(gateway.settings().times().login(), this::onLoginTimeout);
@@ -73,7 +80,9 @@ final class ClientConnection {
 
     private void onLoginTimeout() {
         SslHandler encryption = channel.pipeline().get(SslHandler.class);
-        if (encryption == null || encryption.handshakeFuture().isSuccess()) {
+        if (encryption == null
+                ? channel.pipeline().get(SniHandler.class) == null
+                : encryption.handshakeFuture().isSuccess()) {
             fatal(TOO_LATE);
         } else {
             // It waits for TLS, and would take a plain message for a broken one.
@@ -83,8 +92,28 @@ final class ClientConnection {
     }
 
     /** For TLS with this client, which may take as long as the whole login. */
-    SslHandler newEncryption() {
-        SslHandler encryption = tls.server.newHandler(channel.alloc());
+    ChannelHandler newEncryption() {
+        TlsContexts contexts = gateway.tls();
+        if (contexts.operators.isEmpty()) {
+            tls = contexts.generated;
+            return encryption(tls.context);
+        }
+        return new SniHandler(
+                name -> {
+                    tls = contexts.shownTo(name);
+                    return tls.context;
+                },
+                MAX_CLIENT_HELLO,
+                0) {
+            @Override
+            protected SslHandler newSslHandler(SslContext context, ByteBufAllocator allocator) {
+                return encryption(context);
+            }
+        };
+    }
+
+    private SslHandler encryption(SslContext context) {
+        SslHandler encryption = context.newHandler(channel.alloc());
         encryption.setHandshakeTimeoutMillis(0);
         return encryption;
     }

@@ -3,8 +3,11 @@ package io.spg99.gateway.server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,12 +16,15 @@ final class CurrentTls {
 
     private static final Logger LOG = LoggerFactory.getLogger(CurrentTls.class);
 
+    /** @param files the time and the size of each generated file */
+    private record Seen(List<String> files, Optional<PrivateKeyEntry> operators) {}
+
     private final GatewaySettings.TlsFiles files;
     private volatile TlsContexts contexts;
-    /** Time and size of each file when it was last read, or could not be used. */
-    private volatile List<String> seen;
+    /** What was last read, or could not be used. */
+    private volatile Seen seen;
 
-    private CurrentTls(GatewaySettings.TlsFiles files, TlsContexts contexts, List<String> seen) {
+    private CurrentTls(GatewaySettings.TlsFiles files, TlsContexts contexts, Seen seen) {
         this.files = files;
         this.contexts = contexts;
         this.seen = seen;
@@ -26,8 +32,8 @@ final class CurrentTls {
 
     /** @throws IOException if one of the files cannot be read or does not hold what it should */
     static CurrentTls load(GatewaySettings.TlsFiles files) throws IOException {
-        List<String> seen = look(files);
-        return new CurrentTls(files, TlsContexts.load(files), seen);
+        Seen seen = look(files);
+        return new CurrentTls(files, TlsContexts.load(files, seen.operators()), seen);
     }
 
     TlsContexts get() {
@@ -37,10 +43,10 @@ final class CurrentTls {
     /** Blocks; one call at a time. Files that do not fit each other, as in the middle of a change, are left for the next. */
     void check() {
         try {
-            List<String> now = look(files);
+            Seen now = look(files);
             if (!now.equals(seen)) {
                 seen = now;
-                contexts = TlsContexts.load(files);
+                contexts = TlsContexts.load(files, now.operators());
                 LOG.info("the Gateway has reloaded its certificates: certificate={}", files.serverCertificate());
             }
         } catch (IOException e) {
@@ -48,7 +54,7 @@ final class CurrentTls {
         }
     }
 
-    private static List<String> look(GatewaySettings.TlsFiles files) throws IOException {
+    private static Seen look(GatewaySettings.TlsFiles files) throws IOException {
         List<String> looks = new ArrayList<>();
         for (Path file : List.of(
                 files.serverCertificate(),
@@ -58,6 +64,6 @@ final class CurrentTls {
                 files.backendCa())) {
             looks.add(Files.getLastModifiedTime(file) + " " + Files.size(file));
         }
-        return looks;
+        return new Seen(looks, files.operators().map(Supplier::get));
     }
 }

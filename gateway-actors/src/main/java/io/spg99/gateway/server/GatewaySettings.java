@@ -3,7 +3,10 @@ package io.spg99.gateway.server;
 import com.typesafe.config.Config;
 import io.spg99.gateway.login.LoginBackoff;
 import java.nio.file.Path;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * How a Gateway runs; {@code reference.conf} has the defaults and says what each means.
@@ -31,6 +34,8 @@ public record GatewaySettings(
      * @param backendCa         PEM; a compute's certificate must be signed by it
      * @param backendName       DNS name a compute's certificate must carry
      * @param reloadInterval    how often the files are looked at for a change
+     * @param operators         the operator's pair, which clients get instead of {@code serverCertificate}. The supplier
+     *                          may block, and returns the same object until the pair changes.
      */
     public record TlsFiles(
             Path serverCertificate,
@@ -39,7 +44,28 @@ public record GatewaySettings(
             Path clientKey,
             Path backendCa,
             String backendName,
-            Duration reloadInterval) {}
+            Duration reloadInterval,
+            Optional<Supplier<PrivateKeyEntry>> operators) {
+
+        public TlsFiles(
+                Path serverCertificate,
+                Path serverKey,
+                Path clientCertificate,
+                Path clientKey,
+                Path backendCa,
+                String backendName,
+                Duration reloadInterval) {
+            this(
+                    serverCertificate,
+                    serverKey,
+                    clientCertificate,
+                    clientKey,
+                    backendCa,
+                    backendName,
+                    reloadInterval,
+                    Optional.empty());
+        }
+    }
 
     /** @param idleTransaction zero for no limit */
     public record Times(
@@ -82,6 +108,11 @@ public record GatewaySettings(
 
     /** Reads the section {@code spg99.gateway}. */
     public static GatewaySettings from(Config gateway) {
+        return from(gateway, Optional.empty());
+    }
+
+    /** @param operators see {@link TlsFiles} */
+    public static GatewaySettings from(Config gateway, Optional<Supplier<PrivateKeyEntry>> operators) {
         return new GatewaySettings(
                 gateway.getString("host"),
                 gateway.getInt("port"),
@@ -93,7 +124,8 @@ public record GatewaySettings(
                         Path.of(gateway.getString("tls.client-key")),
                         Path.of(gateway.getString("tls.backend-ca")),
                         gateway.getString("tls.backend-name"),
-                        gateway.getDuration("tls.reload-interval")),
+                        gateway.getDuration("tls.reload-interval"),
+                        operators),
                 new Times(
                         gateway.getDuration("login-timeout"),
                         gateway.getDuration("wake-timeout"),

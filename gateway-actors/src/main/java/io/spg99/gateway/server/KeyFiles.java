@@ -29,7 +29,7 @@ record KeyFiles(Path certificate, Path key) {
     private static final Pattern CERTIFICATE = Pattern.compile("-----BEGIN [^-]*CERTIFICATE-----([^-]+)-----END");
 
     /** It never leaves memory. PKCS12 would derive a key from its empty password, in 10,000 rounds each way. */
-    private static final String STORE_TYPE = "JKS";
+    static final String STORE_TYPE = "JKS";
 
     SslContextBuilder forServer() throws IOException, GeneralSecurityException {
         Optional<PrivateKey> own = ownKind();

@@ -3,11 +3,16 @@ package io.spg99.gateway.server;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.spg99.gateway.login.ServerEndPoint;
 import io.spg99.gateway.wire.Protocol;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore.PrivateKeyEntry;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * TLS towards clients and towards backends: 1.3 and 1.2, BoringSSL where its native library loads, else the JDK's.
@@ -18,19 +23,43 @@ final class TlsContexts {
 
     private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
-    final SslContext server;
-    final SslContext backend;
-    /** See {@link ServerEndPoint}. */
-    private final byte[] endPoint;
+    /** A certificate for clients, with the hash of {@link ServerEndPoint} that binds a login to it. */
+    static final class Shown {
+        final SslContext context;
+        private final byte[] endPoint;
 
-    private TlsContexts(SslContext server, SslContext backend, byte[] endPoint) {
-        this.server = server;
-        this.backend = backend;
-        this.endPoint = endPoint;
+        private Shown(SslContextBuilder builder, X509Certificate certificate) throws IOException {
+            context = builder.sslProvider(provider())
+                    .protocols(VERSIONS)
+                    .applicationProtocolConfig(alpn())
+                    .build();
+            endPoint = ServerEndPoint.of(certificate);
+        }
+
+        byte[] endPoint() {
+            return endPoint.clone();
+        }
     }
 
-    byte[] endPoint() {
-        return endPoint.clone();
+    final Shown generated;
+    final Optional<Shown> operators;
+    final SslContext backend;
+
+    private TlsContexts(Shown generated, Optional<Shown> operators, SslContext backend) {
+        this.generated = generated;
+        this.operators = operators;
+        this.backend = backend;
+    }
+
+    /** @param serverName what the client has asked for (SNI); null if nothing */
+    Shown shownTo(@Nullable String serverName) {
+        return Protocol.PLATFORM_SERVER_NAME.equals(serverName) ? generated : operators.orElse(generated);
+    }
+
+    private static Shown shown(PrivateKeyEntry pair) throws IOException {
+        X509Certificate[] chain = (X509Certificate[]) pair.getCertificateChain();
+        return new Shown(
+                SslContextBuilder.forServer(pair.getPrivateKey(), chain).keyStoreType(KeyFiles.STORE_TYPE), chain[0]);
     }
 
     static SslProvider provider() {
@@ -42,14 +71,10 @@ final class TlsContexts {
      *
      * @throws IOException if one of them cannot be read or does not hold what it should
      */
-    static TlsContexts load(GatewaySettings.TlsFiles files) throws IOException {
+    static TlsContexts load(GatewaySettings.TlsFiles files, Optional<PrivateKeyEntry> operators) throws IOException {
         KeyFiles shown = new KeyFiles(files.serverCertificate(), files.serverKey());
         try {
-            SslContext server = shown.forServer()
-                    .sslProvider(provider())
-                    .protocols(VERSIONS)
-                    .applicationProtocolConfig(alpn())
-                    .build();
+            Shown generated = new Shown(shown.forServer(), shown.chain().getFirst());
             SslContext backend = new KeyFiles(files.clientCertificate(), files.clientKey())
                     .forClient()
                     .trustManager(files.backendCa().toFile())
@@ -59,7 +84,7 @@ final class TlsContexts {
                     .applicationProtocolConfig(alpn())
                     .build();
             return new TlsContexts(
-                    server, backend, ServerEndPoint.of(shown.chain().getFirst()));
+                    generated, operators.isPresent() ? Optional.of(shown(operators.get())) : Optional.empty(), backend);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
                     "cannot use the Gateway's certificates, certificate=" + files.serverCertificate() + " client="

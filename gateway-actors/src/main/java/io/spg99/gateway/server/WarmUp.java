@@ -36,7 +36,7 @@ final class WarmUp {
         EmbeddedChannel server = new EmbeddedChannel();
         EmbeddedChannel client = new EmbeddedChannel();
         try {
-            server.pipeline().addLast(tls.server.newHandler(server.alloc()));
+            server.pipeline().addLast(tls.generated.context.newHandler(server.alloc()));
             client.pipeline().addLast(tls.backend.newHandler(client.alloc(), name, 0));
             for (int flight = 0; flight < FLIGHTS; flight += 2) {
                 pass(client, server);
@@ -65,7 +65,7 @@ final class WarmUp {
 
     private static void checkPassword(TlsContexts tls, MockVerifiers mocks) {
         try {
-            ScramExchange exchange = new ScramExchange(mocks.of(""), tls.endPoint(), "server");
+            ScramExchange exchange = new ScramExchange(mocks.of(""), tls.generated.endPoint(), "server");
             exchange.first(ScramExchange.SCRAM, "n,,n=,r=client".getBytes(StandardCharsets.US_ASCII));
             String proof = Base64.getEncoder().encodeToString(new byte[32]);
             exchange.last(("c=biws,r=clientserver,p=" + proof).getBytes(StandardCharsets.US_ASCII));

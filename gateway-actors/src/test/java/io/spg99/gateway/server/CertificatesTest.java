@@ -5,20 +5,31 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.gateway.wire.Protocol;
+import io.spg99.storage.tls.IdentityKeys;
+import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore.PrivateKeyEntry;
+import java.security.cert.Certificate;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -58,6 +69,54 @@ class CertificatesTest {
             assertOne(open);
         } finally {
             gateway.stop();
+        }
+    }
+
+    @Test
+    void givenTheOperatorsCertificate_thenLoginsBindToItAlsoAfterItChanges(
+            TestPostgres postgres, @TempDir Path directory) throws Exception {
+        TlsIdentity first = new TestCa(directory.resolve("first")).issueForLocalhost(TestCa.KeyType.EC);
+        TlsIdentity second = new TestCa(directory.resolve("second")).issueForLocalhost(TestCa.KeyType.EC);
+        AtomicReference<PrivateKeyEntry> pair = new AtomicReference<>(pair(first));
+        GatewayFixture gateway = new GatewayFixture(postgres, "");
+        GatewayServer own = gateway.start(GatewaySettings.from(
+                GatewayFixture.config(postgres.certificates(), "tls.reload-interval = 50ms"), Optional.of(pair::get)));
+        gateway.databases.awake();
+        String url = "jdbc:postgresql://localhost:" + own.port() + "/" + TestPostgres.DATABASE;
+        try (Connection open = DriverManager.getConnection(url, trusting(gateway, first.ca()))) {
+            pair.set(pair(second));
+            Awaitility.await("the new certificate")
+                    .atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .until(() -> {
+                        DriverManager.getConnection(url, trusting(gateway, second.ca()))
+                                .close();
+                        return true;
+                    });
+            assertOne(open);
+            assertEquals(
+                    IdentityKeys.certificates(postgres.certificates().server().certificate())
+                            .getFirst(),
+                    shownToThePlatform(own.port()));
+        } finally {
+            own.stop(Duration.ZERO).toCompletableFuture().join();
+            gateway.stop();
+        }
+    }
+
+    private static PrivateKeyEntry pair(TlsIdentity files) throws Exception {
+        return new PrivateKeyEntry(
+                IdentityKeys.privateKey(files.keyDer()),
+                IdentityKeys.certificates(files.certificate()).toArray(Certificate[]::new));
+    }
+
+    private static Certificate shownToThePlatform(int port) throws Exception {
+        try (SSLSocket socket = (SSLSocket) client().getSocketFactory().createSocket("localhost", port)) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setServerNames(List.of(new SNIHostName(Protocol.PLATFORM_SERVER_NAME)));
+            parameters.setApplicationProtocols(new String[] {Protocol.ALPN});
+            socket.setSSLParameters(parameters);
+            return socket.getSession().getPeerCertificates()[0];
         }
     }
 

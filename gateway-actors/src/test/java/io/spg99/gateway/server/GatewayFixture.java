@@ -72,7 +72,11 @@ final class GatewayFixture {
 
     /** One more Gateway of the same cluster, counted with the first. */
     GatewayServer start(String overrides) throws Exception {
-        return GatewayServer.start(actors.system(), settings(postgres, overrides), directory(), leases, metrics)
+        return start(settings(postgres, overrides));
+    }
+
+    GatewayServer start(GatewaySettings settings) throws Exception {
+        return GatewayServer.start(actors.system(), settings, directory(), leases, metrics)
                 .toCompletableFuture()
                 .get(30, TimeUnit.SECONDS);
     }
@@ -116,13 +120,17 @@ final class GatewayFixture {
     }
 
     static GatewaySettings settings(GatewayCertificates certificates, String overrides) {
+        return GatewaySettings.from(config(certificates, overrides));
+    }
+
+    static Config config(GatewayCertificates certificates, String overrides) {
         Config tls = ConfigFactory.parseMap(Map.of(
                 "tls.server-certificate", certificates.server().certificate().toString(),
                 "tls.server-key", certificates.server().key().toString(),
                 "tls.client-certificate", certificates.client().certificate().toString(),
                 "tls.client-key", certificates.client().key().toString(),
                 "tls.backend-ca", certificates.ca().toString()));
-        return GatewaySettings.from(ConfigFactory.parseString(overrides)
+        return ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseString("""
                         port = 0
                         wake-timeout = 60s
@@ -133,7 +141,7 @@ final class GatewayFixture {
                         pool.checkout-timeout = 60s
                         """))
                 .withFallback(tls)
-                .withFallback(ConfigFactory.load().getConfig("spg99.gateway")));
+                .withFallback(ConfigFactory.load().getConfig("spg99.gateway"));
     }
 
     private TenantDirectory directory() {

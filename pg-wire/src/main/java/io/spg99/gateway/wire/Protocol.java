@@ -20,6 +20,9 @@ public final class Protocol {
     /** ALPN name of the protocol. */
     public static final String ALPN = "postgresql";
 
+    /** A client that sends this TLS server name gets the certificate from the platform's CA, never the operator's. */
+    public static final String PLATFORM_SERVER_NAME = "gateway.spg99.internal";
+
     /** Type byte and length word. */
     public static final int HEADER_BYTES = 5;
 

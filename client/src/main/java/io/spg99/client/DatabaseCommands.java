@@ -82,7 +82,8 @@ final class DatabaseCommands {
                 .option("--min-profile PROFILE", "The smallest size for autoscaling (default: the size).")
                 .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
                 .option("--autoscale on|off", "Whether the size follows the load.")
-                .option("--pool-mode transaction|session", "How long a client keeps a server connection.");
+                .option("--pool-mode transaction|session", "How long a client keeps a server connection.")
+                .option("--allowed-addresses LIST", "The client addresses or CIDR ranges, with commas; or any.");
     }
 
     private static Command waiting(Command command) {
@@ -139,7 +140,19 @@ final class DatabaseCommands {
                         "idle_timeout",
                         Durations.parse(text).map(Durations::format).orElse(text)));
         call.value("--autoscale").ifPresent(value -> settings.with("autoscale", value.equals("on")));
+        call.value("--allowed-addresses")
+                .ifPresent(text -> settings.with("allowed_addresses", addresses(Stream.of(text))));
         return settings;
+    }
+
+    /** Each text may have several ranges with commas between them. The word "any" alone is the empty list. */
+    static Json addresses(Stream<String> texts) {
+        List<String> ranges =
+                texts.flatMap(text -> Stream.of(text.strip().split("[,\\s]+"))).toList();
+        return Json.list(
+                ranges.equals(List.of("any"))
+                        ? List.of()
+                        : ranges.stream().map(Json::of).toList());
     }
 
     private static void create(Call call) {
@@ -168,7 +181,7 @@ final class DatabaseCommands {
         Json settings = settings(call);
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
-                    + " --max-profile, --autoscale, --pool-mode");
+                    + " --max-profile, --autoscale, --pool-mode, --allowed-addresses");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {

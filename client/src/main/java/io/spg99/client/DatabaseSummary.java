@@ -20,6 +20,7 @@ final class DatabaseSummary {
             "max_profile",
             "idle_timeout",
             "pool_mode",
+            "allowed_addresses",
             "active_connections",
             "storage_bytes",
             "last_used_at");
@@ -66,6 +67,7 @@ final class DatabaseSummary {
             case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
+            case "allowed_addresses" -> !database.get(field).items().isEmpty();
             default -> true;
         };
     }

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -28,8 +29,8 @@ import org.yaml.snakeyaml.nodes.Tag;
 record DesiredState(List<Tenant> tenants) {
 
     /** The names are the same in the file and in the API. */
-    static final List<String> SETTINGS =
-            List.of("size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode");
+    static final List<String> SETTINGS = List.of(
+            "size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode", "allowed_addresses");
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
 
@@ -211,10 +212,19 @@ record DesiredState(List<Tenant> tenants) {
         Map<String, Json> settings = new LinkedHashMap<>();
         fields(database, known).forEach((field, value) -> {
             if (!field.equals("name") && !isNothing(value)) {
-                settings.put(field, setting(field, text(value), line(value)));
+                settings.put(
+                        field,
+                        field.equals("allowed_addresses")
+                                ? addresses(value)
+                                : setting(field, text(value), line(value)));
             }
         });
         return settings;
+    }
+
+    private static Json addresses(Node node) {
+        Stream<Node> items = node instanceof SequenceNode list ? list.getValue().stream() : Stream.of(node);
+        return DatabaseCommands.addresses(items.map(DesiredState::text));
     }
 
     private static Json setting(String field, String text, int line) {

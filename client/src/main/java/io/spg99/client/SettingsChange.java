@@ -71,7 +71,7 @@ final class SettingsChange {
         result().forEach((field, value) -> {
             if (sent.containsKey(field)
                     || (autoscale && !value.equals(found.get(field).text()))) {
-                words.add(field + " " + value);
+                words.add(field + " " + shown(field, value));
             }
         });
         return String.join(", ", words);
@@ -90,7 +90,7 @@ final class SettingsChange {
             if (before.equals(value)) {
                 return;
             }
-            String difference = "%s %s -> %s".formatted(field, before, value);
+            String difference = "%s %s -> %s".formatted(field, shown(field, before), shown(field, value));
             if (sent.containsKey(field)) {
                 named.add(difference);
             } else if (autoscale) {
@@ -99,6 +99,10 @@ final class SettingsChange {
         });
         named.addAll(implied);
         return String.join(", ", named);
+    }
+
+    private static String shown(String field, String value) {
+        return field.equals("allowed_addresses") && value.isEmpty() ? "any" : value;
     }
 
     private String before(String field, String wanted) {

@@ -335,6 +335,11 @@ export class DatabasePage {
             ${['transaction', 'session'].map((mode) => html`<option value=${mode} ?selected=${mode === database.pool_mode}>${t(mode)}</option>`)}</select
           ><small>${t('pool_mode_hint')}</small></label
         >
+        <label
+          >${t('allowed_addresses')}<input name="allowed_addresses" autocomplete="off" ?disabled=${fixed}
+            .defaultValue=${database.allowed_addresses?.join(', ') ?? ''}
+          /><small>${t('allowed_addresses_hint')}</small></label
+        >
         ${fixed ? nothing : html`<footer><button class="primary" ?disabled=${!this.edited}>${t('save')}</button></footer>`}
       </form>
     </section>`;

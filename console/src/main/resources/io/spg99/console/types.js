@@ -25,6 +25,7 @@
  * @property {string} min_profile
  * @property {string} max_profile
  * @property {string} pool_mode
+ * @property {string[]} [allowed_addresses]
  * @property {string | null} last_error
  * @property {number | null} storage_bytes
  * @property {string | null} wal_lsn

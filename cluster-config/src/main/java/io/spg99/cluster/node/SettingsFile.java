@@ -9,6 +9,7 @@ import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.model.IdleTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,6 +52,9 @@ public final class SettingsFile {
             "spg99.safekeeper.port");
 
     static final String EXTRA_NAMES = "spg99.tls.extra-names";
+
+    private static final Set<String> ADDRESS_LISTS =
+            Set.of("spg99.gateway.trusted-proxies", "spg99.gateway.admin-addresses");
 
     private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
 
@@ -156,6 +160,14 @@ public final class SettingsFile {
         }
         if (path.equals(ACTIONS) && !Set.of("enabled", "disabled").contains(String.valueOf(value.unwrapped()))) {
             throw wrong(file, value.origin(), path, "must be enabled or disabled");
+        }
+        if (ADDRESS_LISTS.contains(path)) {
+            try {
+                AddressRanges.parse(settings.getStringList(path));
+            } catch (IllegalArgumentException | ConfigException e) {
+                throw wrong(
+                        file, value.origin(), path, "must list IP addresses or CIDR ranges, as in [\"10.0.0.0/8\"]");
+            }
         }
         if (path.equals(IDLE_TIMEOUT)) {
             // It may be "never", which is no time.

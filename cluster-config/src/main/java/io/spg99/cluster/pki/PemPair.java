@@ -40,9 +40,9 @@ final class PemPair {
         }
         PrivateKey matching = matching(info, own)
                 .orElseThrow(() -> new IOException(
-                        "the key does not belong to the first certificate in the file (%s): use its key, and put the server's"
+                        "the key does not belong to the first certificate in the file (%s):"
                                         .formatted(own.getSubjectX500Principal())
-                                + " certificate before those of the CAs"));
+                                + " use its key, and put the server's certificate before those of the CAs"));
         return new PrivateKeyEntry(matching, chain.toArray(X509Certificate[]::new));
     }
 

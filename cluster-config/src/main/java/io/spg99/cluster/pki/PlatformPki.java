@@ -366,7 +366,9 @@ public final class PlatformPki implements Identities {
             // The platform writes only files that it can read, so the same advice holds.
         }
         throw new IOException(
-                ("%s is not a certificate that the platform generated: move it and its key to another directory, and name them in %s and %s; a node without the role control must then run 'spg99 join' again")
+                ("%s is not a certificate that the platform generated: move it and its key to another"
+ + " directory, and name them in %s and %s;"
+ + " a node without the role control must then run 'spg99 join' again")
                         .formatted(certificate, OperatorCertificate.CERTIFICATE, OperatorCertificate.KEY));
     }
 

@@ -51,7 +51,7 @@ public final class ApiKeys {
         });
     }
 
-    /** Returns the key that {@link #ensure} stores. Its id follows from the secret, so it is known without a catalog. */
+    /** Returns the key that {@link #ensure} stores. Its id follows from the secret, so it needs no catalog. */
     public static ApiKey ensured(String name, String apiKey, Instant createdAt) {
         return new ApiKey(
                 HexFormat.of().formatHex(Secrets.hash("id of " + apiKey), 0, ID_BYTES),

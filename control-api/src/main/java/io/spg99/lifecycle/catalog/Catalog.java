@@ -118,6 +118,10 @@ public final class Catalog implements AutoCloseable {
         return branchPasswords;
     }
 
+    public AllowedAddressRows allowedAddresses() {
+        return new AllowedAddressRows(sql, logins);
+    }
+
     public ApiKeys apiKeys() {
         return apiKeys;
     }

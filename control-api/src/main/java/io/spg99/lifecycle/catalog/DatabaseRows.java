@@ -63,6 +63,11 @@ public final class DatabaseRows implements DatabaseCatalog {
      * is gone or going. A branch gets its password, and {@link Catalog#refuseOlderPrograms} applies from then on.
      */
     public CompletionStage<Done> add(DatabaseSpec spec) {
+        return add(spec, List.of());
+    }
+
+    /** The same for a database that allows only these client addresses from its first moment. */
+    public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses) {
         return sql.transaction(connection -> {
                     try (PreparedStatement tenant = connection.prepareStatement(
                                     "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE");
@@ -83,6 +88,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                         insert.setString(5, Lifecycle.CREATING.word());
                         insert.setTimestamp(6, Timestamp.from(clock.instant()));
                         insert.executeUpdate();
+                        if (!allowedAddresses.isEmpty()) {
+                            AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
+                        }
                         if (spec.from().isPresent()) {
                             passwords.add(connection, spec);
                             Migrations.refuseOlderPrograms(connection);

@@ -64,6 +64,7 @@ final class Migrations {
                     statement.execute(script("ended-sessions.sql"));
                     statement.execute(script("history.sql"));
                     statement.execute(script("revoked-keys.sql"));
+                    statement.execute(script("allowed-addresses.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

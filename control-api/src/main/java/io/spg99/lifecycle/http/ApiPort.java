@@ -41,6 +41,7 @@ public final class ApiPort {
 
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {
         return http.withServerHeader(Optional.empty())
+                .withRemoteAddressAttribute(true)
                 .withParsingErrorHandler(ParseErrors.class.getName())
                 .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))
                 .withTimeouts(http.getTimeouts()

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.Json;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,9 +38,8 @@ final class DatabaseAnswers {
             case DatabaseReply.Accepted accepted ->
                 catalog.databases()
                         .project(accepted.view(), accepted.sequence())
-                        .thenApply(done -> described(good, accepted.view(), more));
-            case DatabaseReply.Described described ->
-                CompletableFuture.completedStage(described(good, described.view(), more));
+                        .thenCompose(done -> described(good, accepted.view(), more));
+            case DatabaseReply.Described described -> described(good, described.view(), more);
             case DatabaseReply.Conflict conflict ->
                 CompletableFuture.failedStage(ApiError.conflict(conflict.message()));
             case DatabaseReply.NotFound none -> CompletableFuture.failedStage(notFound());
@@ -50,9 +48,11 @@ final class DatabaseAnswers {
         };
     }
 
-    private static HttpResponse described(StatusCode status, DatabaseView view, Map<String, ?> more) {
-        ObjectNode json = Json.MAPPER.valueToTree(view);
-        more.forEach(json::putPOJO);
-        return Responses.json(status, json).addHeader(RawHeader.create("ETag", SettingsTag.of(view)));
+    private CompletionStage<HttpResponse> described(StatusCode status, DatabaseView view, Map<String, ?> more) {
+        return catalog.allowedAddresses().of(view.id()).thenApply(allowed -> {
+            ObjectNode json = AddressesField.with(view, allowed);
+            more.forEach(json::putPOJO);
+            return Responses.json(status, json).addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed)));
+        });
     }
 }

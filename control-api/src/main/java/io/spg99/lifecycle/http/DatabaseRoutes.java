@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -19,7 +20,6 @@ import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -44,6 +45,7 @@ final class DatabaseRoutes {
             "max_profile",
             "autoscale",
             "pool_mode",
+            AddressesField.NAME,
             RetentionFields.HISTORY,
             RetentionFields.EXPIRY);
     private static final List<String> CHANGE = Stream.of(List.of("size"), TUNABLE, List.of(FromField.NAME))
@@ -129,16 +131,21 @@ final class DatabaseRoutes {
             throw ApiError.badField(
                     "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
         }
+        Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
         return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
             if (from.isPresent()) {
                 return sources.named(tenant, from.get())
                         .thenCompose(parent -> branch(
-                                spec(request, tenant, name, view(parent).poolMode()), parent, from.get(), start));
+                                spec(request, tenant, name, view(parent).poolMode()),
+                                parent,
+                                from.get(),
+                                start,
+                                allowed));
             }
             DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION);
             return catalog.databases()
-                    .add(spec)
+                    .add(spec, allowed.orElse(List.of()))
                     .thenCompose(added -> createNow(spec, start)
                             .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
                     .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
@@ -162,11 +169,13 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> branch(
-            DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start) {
+            DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start, Optional<List<String>> allowed) {
         return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
             DatabaseSpec spec = empty.withFrom(new Copy(source, from.keepPasswords()));
-            return catalog.databases()
-                    .add(spec)
+            // A branch has its parent's data, so it inherits the parent's limit.
+            return catalog.allowedAddresses()
+                    .of(parent.spec().databaseId())
+                    .thenCompose(inherited -> catalog.databases().add(spec, allowed.orElse(inherited)))
                     .thenCompose(added -> credentials.fields(spec))
                     .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
                             .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)))
@@ -239,12 +248,18 @@ final class DatabaseRoutes {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> parentFilter(request, tenant)
                         .thenCompose(parent -> catalog.databases().list(tenant.id(), state, parent, limit, offset)))
-                .thenApply(page -> {
-                    List<DatabaseView> views = new ArrayList<>();
-                    page.items().forEach(row -> views.add(view(row)));
-                    return Responses.json(
-                            StatusCodes.OK, TenantRoutes.page(new Page<>(views, page.total()), limit, offset));
-                });
+                .thenCompose(page -> withAddresses(
+                                page.items().stream().map(DatabaseRoutes::view).toList())
+                        .thenApply(items -> Responses.json(
+                                StatusCodes.OK, TenantRoutes.page(new Page<>(items, page.total()), limit, offset))));
+    }
+
+    private CompletionStage<List<ObjectNode>> withAddresses(List<DatabaseView> views) {
+        return catalog.allowedAddresses()
+                .of(views.stream().map(DatabaseView::id).toList())
+                .thenApply(allowed -> views.stream()
+                        .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
+                        .toList());
     }
 
     /** A name means the database that has it now. If none has, it means the deleted ones that had it. */
@@ -288,7 +303,7 @@ final class DatabaseRoutes {
                         .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
                                         && !found.row().deleting()
                                         && found.row().view().isEmpty()
-                                ? CompletableFuture.completedStage(Responses.json(StatusCodes.OK, view(found.row())))
+                                ? answers.of(StatusCodes.OK, new DatabaseReply.Described(view(found.row())))
                                 : answers.of(StatusCodes.OK, reply)));
     }
 
@@ -302,13 +317,32 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Found found, Map<String, ?> more) {
-        return update(found.id(), StatusCodes.OK, more, view -> {
-            SettingsTag.check(request, view);
-            Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
-            Retention retention =
-                    RetentionFields.changed(request, sized.tunables().retention());
-            return databases.change(found.id(), tunables(request.body(), sized.tunables(), retention), sized.size());
-        });
+        Optional<List<String>> wanted = AddressesField.read(request.body());
+        AtomicReference<List<String>> before = new AtomicReference<>(List.of());
+        return update(
+                        found.id(),
+                        StatusCodes.OK,
+                        more,
+                        view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
+                            SettingsTag.check(request, view, allowed);
+                            before.set(allowed);
+                            return changeSettings(request, view)
+                                    .thenCompose(reply -> wanted.isPresent()
+                                                    && (reply instanceof DatabaseReply.Accepted
+                                                            || reply instanceof DatabaseReply.Described)
+                                            ? catalog.allowedAddresses()
+                                                    .set(found.id(), wanted.get())
+                                                    .thenApply(done -> reply)
+                                            : CompletableFuture.completedStage(reply));
+                        }))
+                .thenApply(response ->
+                        SettingChanges.attachAddresses(response, before.get(), wanted.orElse(before.get())));
+    }
+
+    private CompletionStage<DatabaseReply> changeSettings(ApiRequest request, DatabaseView view) {
+        Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
+        Retention retention = RetentionFields.changed(request, sized.tunables().retention());
+        return databases.change(view.id(), tunables(request.body(), sized.tunables(), retention), sized.size());
     }
 
     /** Runs the changes of one database one after the other, each on the settings that the last one left. */

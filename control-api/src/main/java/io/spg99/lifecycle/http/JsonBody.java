@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A request's JSON object, read field by field; every complaint names its field. {@code null} counts as absent. */
 final class JsonBody {
@@ -238,5 +239,25 @@ final class JsonBody {
             String field, Function<String, Optional<T>> parser, String complaint) {
         return text ->
                 parser.apply(text).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" " + complaint));
+    }
+
+    /** Reads an array of strings, or one string with commas between the items. Null is the empty list. */
+    Optional<List<String>> list(String field) {
+        if (isNull(field)) {
+            return Optional.of(List.of());
+        }
+        return node(field)
+                .map(node -> node.isTextual()
+                        ? Stream.of(node.textValue().split("[,\\s]+"))
+                                .filter(item -> !item.isEmpty())
+                                .toList()
+                        : items(field, node));
+    }
+
+    private static List<String> items(String field, JsonNode array) {
+        if (!array.isArray()) {
+            throw ApiError.badField(field, "field \"" + field + "\" must be an array of strings");
+        }
+        return array.valueStream().map(item -> item.asText().strip()).toList();
     }
 }

@@ -20,6 +20,22 @@ record SettingChanges(List<Change> changes) {
                 : response;
     }
 
+    /** Adds the change of the allowed addresses, which a database's view does not have. */
+    static HttpResponse attachAddresses(HttpResponse response, List<String> before, List<String> after) {
+        if (before.equals(after)) {
+            return response;
+        }
+        Change change = new Change(AddressesField.NAME, addresses(before), addresses(after));
+        return response.addAttribute(
+                KEY,
+                new SettingChanges(
+                        Stream.concat(of(response).stream(), Stream.of(change)).toList()));
+    }
+
+    private static String addresses(List<String> ranges) {
+        return ranges.isEmpty() ? "any" : String.join(", ", ranges);
+    }
+
     static List<Change> of(HttpResponse response) {
         return response.getAttribute(KEY).map(SettingChanges::changes).orElse(List.of());
     }

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Retention;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 
 /** The {@code ETag} of a database: of what {@code PATCH} can change, so that mere use does not make it another one. */
@@ -11,7 +12,7 @@ final class SettingsTag {
 
     private SettingsTag() {}
 
-    static String of(DatabaseView view) {
+    static String of(DatabaseView view, List<String> allowedAddresses) {
         int hash = Objects.hash(
                 view.size().name(),
                 view.idleTimeout(),
@@ -27,12 +28,15 @@ final class SettingsTag {
                     retention.formatHistory(),
                     retention.expiresAt().map(Instant::toString).orElse(""));
         }
+        if (!allowedAddresses.isEmpty()) {
+            hash = Objects.hash(hash, allowedAddresses);
+        }
         return "\"%08x\"".formatted(hash);
     }
 
     /** @throws ApiError 412 if the settings have changed since the ETag in If-Match */
-    static void check(ApiRequest request, DatabaseView view) {
-        String tag = of(view);
+    static void check(ApiRequest request, DatabaseView view, List<String> allowedAddresses) {
+        String tag = of(view, allowedAddresses);
         boolean right = request.header("If-Match")
                 .filter(wanted -> Arrays.stream(wanted.split(",", -1))
                         .map(String::strip)

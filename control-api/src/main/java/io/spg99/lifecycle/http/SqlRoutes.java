@@ -24,6 +24,7 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.RemoteAddress;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
@@ -127,7 +128,7 @@ final class SqlRoutes {
                                 "header \"" + ConnectionString.HEADER
                                         + "\" is missing: send the database's DSN in it"))))
                 .exceptionallyCompose(failure -> refuse(request, failure))
-                .thenCompose(login -> run(request, login, SqlBody::work))
+                .thenCompose(login -> run(request, login.with(clientOption(request)), SqlBody::work))
                 .exceptionally(failure -> Responses.error(HttpApi.error(request.http(), HttpApi.cause(failure))))
                 .thenApply(response -> response.addHeaders(FOR_ANY_ORIGIN));
     }
@@ -142,13 +143,25 @@ final class SqlRoutes {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
                 .thenApply(found -> found.map(credentials -> new SqlLogin(
-                                credentials.pgUser(),
-                                credentials.password(),
-                                request.path("database"),
-                                Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http")))
+                                        credentials.pgUser(),
+                                        credentials.password(),
+                                        request.path("database"),
+                                        Map.of(
+                                                "application_name",
+                                                request.fromConsole() ? "spg99_console" : "spg99_http"))
+                                .with(clientOption(request)))
                         .orElseThrow(
                                 () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
                 .exceptionallyCompose(failure -> refuse(request, failure));
+    }
+
+    /** Returns the startup option that names the request's client, so that the Gateway checks its address. */
+    private Map<String, String> clientOption(ApiRequest request) {
+        return request.http()
+                .getAttribute(AttributeKeys.remoteAddress)
+                .flatMap(RemoteAddress::getAddress)
+                .flatMap(client -> services.apiMark().map(mark -> Map.of(mark.clientOption(client), "")))
+                .orElse(Map.of());
     }
 
     SqlRunner runner() {
@@ -230,7 +243,7 @@ final class SqlRoutes {
                     return nothing;
                 })
                 .flatMapConcat(message -> message.asBinaryMessage().getStreamedData())
-                .via(runner.tunnel())
+                .via(runner.tunnel(clientOption(request)))
                 .map(BinaryMessage::create);
         return CompletableFuture.completedStage(upgrade.handleMessagesWith(messages));
     }

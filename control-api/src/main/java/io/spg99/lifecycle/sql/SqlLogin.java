@@ -16,8 +16,12 @@ public record SqlLogin(String user, String password, String database, Map<String
 
     /** The same with one setting more. */
     public SqlLogin with(String setting, String value) {
+        return with(Map.of(setting, value));
+    }
+
+    public SqlLogin with(Map<String, String> added) {
         Map<String, String> more = new LinkedHashMap<>(settings);
-        more.put(setting, value);
+        more.putAll(added);
         return new SqlLogin(user, password, database, more);
     }
 

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.sql;
 
 import io.spg99.gateway.wire.BackendMessage;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -61,7 +62,12 @@ public final class SqlRunner {
 
     /** What comes through a WebSocket, in the protocol of PostgreSQL, goes on to the Gateway. */
     public Flow<ByteString, ByteString, ?> tunnel() {
-        return TunnelLogin.flow(gateway.connection());
+        return tunnel(Map.of());
+    }
+
+    /** @param added entries that are added to the client's startup packet */
+    public Flow<ByteString, ByteString, ?> tunnel(Map<String, String> added) {
+        return TunnelLogin.flow(gateway.connection(), added);
     }
 
     /**

@@ -13,6 +13,8 @@ import io.spg99.gateway.wire.SqlError;
 import io.spg99.gateway.wire.StartupDecoder;
 import io.spg99.gateway.wire.StartupPacket;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.BidiShape;
@@ -54,10 +56,14 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
     private final BidiShape<ByteString, ByteString, ByteString, ByteString> shape =
             new BidiShape<>(fromClient, toGateway, fromGateway, toClient);
 
-    private TunnelLogin() {}
+    private final Map<String, String> added;
 
-    static Flow<ByteString, ByteString, ?> flow(Flow<ByteString, ByteString, ?> gateway) {
-        return BidiFlow.fromGraph(new TunnelLogin()).join(gateway);
+    private TunnelLogin(Map<String, String> added) {
+        this.added = added;
+    }
+
+    static Flow<ByteString, ByteString, ?> flow(Flow<ByteString, ByteString, ?> gateway, Map<String, String> added) {
+        return BidiFlow.fromGraph(new TunnelLogin(added)).join(gateway);
     }
 
     @Override
@@ -183,7 +189,9 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
                     refuse(new SqlError("0A000", "unsupported frontend protocol: server supports 3.0 to 3.0"));
                 case StartupPacket.Startup startup -> {
                     phase = Phase.PASSWORD;
-                    emit(toGateway, GatewayConnector.bytes(out -> ClientMessages.startup(out, startup.parameters())));
+                    Map<String, String> parameters = new LinkedHashMap<>(startup.parameters());
+                    parameters.putAll(added);
+                    emit(toGateway, GatewayConnector.bytes(out -> ClientMessages.startup(out, parameters)));
                     emit(toClient, GatewayConnector.bytes(out -> {
                         if (startup.minor() > 0 || !startup.protocolOptions().isEmpty()) {
                             ServerMessages.negotiateProtocolVersion(out, startup.protocolOptions());

@@ -26,12 +26,13 @@ class EarlierRevocationTest {
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
             Catalog.migrateTo(8, connection);
-            statement.execute("""
+            String keys = """
                     INSERT INTO catalog.account (id, plan, created_at) VALUES ('%1$s', 'standard_payg', now());
                     INSERT INTO catalog.api_key
                     SELECT name, '%1$s', name, sha256(replace(name, 'bootstrap', '%2$s')::bytea), 'global', '{}',
                            to_timestamp(age)
-                    FROM string_to_table('%3$s', ' ') WITH ORDINALITY keys (name, age)""".formatted(Account.ONLY, SECRET, oldestFirst));
+                    FROM string_to_table('%3$s', ' ') WITH ORDINALITY keys (name, age)""";
+statement.execute(keys.formatted(Account.ONLY, SECRET, oldestFirst));
         }
 
         SecureRandom random = new SecureRandom();

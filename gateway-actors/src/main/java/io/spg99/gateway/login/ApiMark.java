@@ -1,14 +1,17 @@
 package io.spg99.gateway.login;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Marks a session that the platform's HTTP API opens for one request. The API sends its client other bytes than it gets
  * from the Gateway, and none of a result that it refuses, so the API counts the egress and the Gateway does not.
  *
- * <p>The mark grants no rights. It is secret only so that no client can exempt its own traffic. It travels as a
+ * <p>The mark is secret so that no client can exempt its own traffic or claim another address. It travels as a
  * protocol option, which an older Gateway declines without passing it to PostgreSQL.
  */
 public final class ApiMark {
@@ -27,6 +30,19 @@ public final class ApiMark {
     /** The name of the option in the startup packet. */
     public String protocolOption() {
         return protocolOption;
+    }
+
+    /** The name of an option that tells the Gateway the address of the API's own client. */
+    public String clientOption(InetAddress client) {
+        return protocolOption + "_" + NetUtil.bytesToIpAddress(client.getAddress());
+    }
+
+    /** Returns the address in an option from {@link #clientOption}; empty for any other option. */
+    public Optional<InetAddress> client(String option) {
+        int end = protocolOption.length();
+        return option.length() > end + 1 && matches(List.of(option.substring(0, end)))
+                ? Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(option.substring(end + 1)))
+                : Optional.empty();
     }
 
     /** Whether these options of a startup packet are exactly the mark. */

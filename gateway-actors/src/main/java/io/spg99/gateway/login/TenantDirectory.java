@@ -32,7 +32,11 @@ public interface TenantDirectory {
      * @param verifier of a branch's own password, which lets the owner log in to this database and to no other. It has
      *     the salt and the iteration count of {@link Tenant#verifier}.
      */
-    record Database(String id, PoolMode poolMode, Optional<String> verifier) {
+    record Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed) {
+        /** A database that allows every client address. */
+        public Database(String id, PoolMode poolMode, Optional<String> verifier) {
+            this(id, poolMode, verifier, AddressRanges.NONE);
+        }
 
         /** A database without a password of its own. */
         public Database(String id, PoolMode poolMode) {

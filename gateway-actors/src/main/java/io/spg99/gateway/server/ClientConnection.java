@@ -12,6 +12,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalInt;
@@ -57,6 +58,9 @@ final class ClientConnection {
     /** The client is the platform's HTTP API, which counts what it sends on. Set before the login. */
     boolean fromApi;
 
+    /** The client's address: the peer's, unless a load balancer or the HTTP API has named another before the login. */
+    SocketAddress remote;
+
     private final Future<?> loginTimeout;
     private @Nullable AtomicInteger countedIn;
     private boolean closing;
@@ -66,6 +70,7 @@ final class ClientConnection {
     ClientConnection(GatewayContext gateway, Channel channel, boolean admitted) {
         this.gateway = gateway;
         this.channel = channel;
+        remote = channel.remoteAddress();
         tls = gateway.tls().generated;
         id = Long.toHexString(gateway.ids().incrementAndGet());
         countedIn = admitted ? gateway.preAuth() : null;
@@ -172,14 +177,14 @@ final class ClientConnection {
         boolean loggedIn = loginTimeout.isCancelled();
         OptionalInt before = loggedIn || error.sqlState().equals(WRONG_PASSWORD)
                 ? OptionalInt.of(0)
-                : REFUSALS.tell(channel.remoteAddress(), error.message());
+                : REFUSALS.tell(remote, error.message());
         if (before.isPresent()) {
             LOG.info(
                     "session {}: {} {}, remote={}{}",
                     id,
                     error.sqlState(),
                     error.message(),
-                    channel.remoteAddress(),
+                    remote,
                     before.getAsInt() == 0
                             ? ""
                             : ", repeated " + before.getAsInt() + " times since it was last logged");

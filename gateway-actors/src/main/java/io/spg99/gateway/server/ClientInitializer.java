@@ -5,7 +5,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.StartupDecoder;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
 
 /** Gives a new connection its place under the limit and its handlers; the first byte tells whether it is TLS. */
 final class ClientInitializer extends ChannelInitializer<SocketChannel> {
@@ -31,7 +36,39 @@ final class ClientInitializer extends ChannelInitializer<SocketChannel> {
             }
         }
         ClientConnection connection = new ClientConnection(gateway, channel, admitted);
+        if (gateway.settings().addresses().proxies().contains(channel.remoteAddress())) {
+            channel.pipeline().addLast(new Proxied(connection));
+        }
         channel.pipeline().addLast(new FirstByte(connection, admitted));
+    }
+
+    /** Takes the client's address from a load balancer's PROXY header, if the connection begins with one. */
+    private static final class Proxied extends ByteToMessageDecoder {
+        private final ClientConnection connection;
+
+        Proxied(ClientConnection connection) {
+            this.connection = connection;
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+            if (connection.closing()) {
+                in.skipBytes(in.readableBytes());
+                return;
+            }
+            if (!ProxyHeader.begins(in.getByte(in.readerIndex()))) {
+                ctx.pipeline().remove(this);
+                return;
+            }
+            switch (ProxyHeader.decode(in)) {
+                case Decoded.NeedMore<Optional<InetSocketAddress>> more -> {}
+                case Decoded.Malformed<Optional<InetSocketAddress>> malformed -> connection.fatal(malformed.error());
+                case Decoded.Message<Optional<InetSocketAddress>> header -> {
+                    header.value().ifPresent(client -> connection.remote = client);
+                    ctx.pipeline().remove(this);
+                }
+            }
+        }
     }
 
     private static final class FirstByte extends ChannelInboundHandlerAdapter {

@@ -110,7 +110,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
         }
         apiKey = text(body);
         state = State.CHECKING;
-        Duration delay = gateway.backoff().delay(connection.channel.remoteAddress(), user);
+        Duration delay = gateway.backoff().delay(connection.remote, user);
         connection.after(delay, () -> check(ctx));
     }
 
@@ -131,7 +131,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
                         onKnown(ctx);
                     } else {
                         gateway.metrics().loginFailures.increment();
-                        gateway.backoff().failed(connection.channel.remoteAddress(), user);
+                        gateway.backoff().failed(connection.remote, user);
                         connection.fatal(new SqlError(
                                 "28P01",
                                 "password authentication failed for user \"" + user + "\"",
@@ -141,12 +141,12 @@ final class ConsoleSession extends ByteToMessageDecoder {
     }
 
     private void onKnown(ChannelHandlerContext ctx) {
-        gateway.backoff().succeeded(connection.channel.remoteAddress(), user);
+        gateway.backoff().succeeded(connection.remote, user);
         if (!connection.loggedIn()) {
             connection.fatal(LoginHandler.TOO_MANY);
             return;
         }
-        LOG.info("session {}: admin console, remote={}", connection.id, connection.channel.remoteAddress());
+        LOG.info("session {}: admin console, remote={}", connection.id, connection.remote);
         connection.send(out -> {
             ServerMessages.authenticationOk(out);
             ServerMessages.parameterStatus(out, "server_version", "17.0 (SPG99 " + version() + ")");

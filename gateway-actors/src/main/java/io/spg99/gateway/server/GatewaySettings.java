@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import com.typesafe.config.Config;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.LoginBackoff;
 import java.nio.file.Path;
 import java.security.KeyStore.PrivateKeyEntry;
@@ -24,7 +25,37 @@ public record GatewaySettings(
         Limits limits,
         LoginBackoff.Settings backoff,
         Pool pool,
-        boolean plaintext) {
+        boolean plaintext,
+        Addresses addresses) {
+
+    public GatewaySettings(
+            String host,
+            int port,
+            int ioThreads,
+            TlsFiles tls,
+            Times times,
+            Limits limits,
+            LoginBackoff.Settings backoff,
+            Pool pool,
+            boolean plaintext) {
+        this(
+                host,
+                port,
+                ioThreads,
+                tls,
+                times,
+                limits,
+                backoff,
+                pool,
+                plaintext,
+                new Addresses(AddressRanges.NONE, AddressRanges.NONE));
+    }
+
+    /**
+     * @param proxies the peers whose PROXY header is believed
+     * @param administrators the clients that may use the admin console
+     */
+    public record Addresses(AddressRanges proxies, AddressRanges administrators) {}
 
     /**
      * @param serverCertificate PEM chain shown to clients
@@ -34,7 +65,7 @@ public record GatewaySettings(
      * @param backendCa         PEM; a compute's certificate must be signed by it
      * @param backendName       DNS name a compute's certificate must carry
      * @param reloadInterval    how often the files are looked at for a change
-     * @param operators         the operator's pair, which clients get instead of {@code serverCertificate}. The supplier
+     * @param operators         the operator's pair, shown instead of {@code serverCertificate}. The supplier
      *                          may block, and returns the same object until the pair changes.
      */
     public record TlsFiles(
@@ -157,15 +188,18 @@ public record GatewaySettings(
                         gateway.getDuration("pool.linger"),
                         gateway.getInt("pool.prepared-per-server"),
                         gateway.getBytes("pool.statement-bytes")),
-                false);
+                false,
+                new Addresses(
+                        AddressRanges.parse(gateway.getStringList("trusted-proxies")),
+                        AddressRanges.parse(gateway.getStringList("admin-addresses"))));
     }
 
     GatewaySettings withLimits(Limits others) {
-        return new GatewaySettings(host, port, ioThreads, tls, times, others, backoff, pool, plaintext);
+        return new GatewaySettings(host, port, ioThreads, tls, times, others, backoff, pool, plaintext, addresses);
     }
 
     /** For benchmarks: no configuration lets clients do without TLS. */
     public GatewaySettings withPlaintext() {
-        return new GatewaySettings(host, port, ioThreads, tls, times, limits, backoff, pool, true);
+        return new GatewaySettings(host, port, ioThreads, tls, times, limits, backoff, pool, true, addresses);
     }
 }

@@ -18,6 +18,7 @@ import io.spg99.gateway.wire.FrameDecoder;
 import io.spg99.gateway.wire.SaslMessages;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -97,6 +98,10 @@ final class LoginHandler extends ByteToMessageDecoder {
             return;
         }
         if (database.equals(TenantDirectory.CONSOLE)) {
+            if (!gateway.settings().addresses().administrators().allows(connection.remote)) {
+                connection.fatal(notAllowed("The setting spg99.gateway.admin-addresses lists the allowed addresses."));
+                return;
+            }
             state = State.DONE;
             ctx.pipeline().replace(this, "console", new ConsoleSession(connection, user));
             return;
@@ -114,6 +119,11 @@ final class LoginHandler extends ByteToMessageDecoder {
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private SqlError notAllowed(String hint) {
+        String host = connection.remote instanceof InetSocketAddress client ? client.getHostString() : "unknown";
+        return new SqlError("28000", "database \"" + database + "\" does not allow connections from " + host, hint);
     }
 
     private void onDirectoryFailure(Throwable failure) {
@@ -209,7 +219,7 @@ final class LoginHandler extends ByteToMessageDecoder {
             case Decoded.NeedMore<byte[]> more -> {}
             case Decoded.Malformed<byte[]> malformed -> connection.fatal(malformed.error());
             case Decoded.Message<byte[]> message -> {
-                Duration delay = gateway.backoff().delay(connection.channel.remoteAddress(), user, database);
+                Duration delay = gateway.backoff().delay(connection.remote, user, database);
                 if (delay.isZero()) {
                     check(ctx, exchange, message.value());
                 } else {
@@ -237,9 +247,9 @@ final class LoginHandler extends ByteToMessageDecoder {
             throw new IllegalStateException("a password fitted a mock verifier");
         }
         if (exchange.usedAlternative()) {
-            gateway.backoff().succeededOnlyFor(connection.channel.remoteAddress(), user, database);
+            gateway.backoff().succeededOnlyFor(connection.remote, user, database);
         } else {
-            gateway.backoff().succeeded(connection.channel.remoteAddress(), user);
+            gateway.backoff().succeeded(connection.remote, user);
         }
         onAuthenticated(ctx, tenant.get(), answer);
     }
@@ -248,7 +258,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         gateway.metrics().loginFailures.increment();
         boolean password = failure.sqlState().equals("28P01");
         if (password) {
-            gateway.backoff().failed(connection.channel.remoteAddress(), user, database);
+            gateway.backoff().failed(connection.remote, user, database);
         }
         connection.fatal(new SqlError(
                 failure.sqlState(),
@@ -260,6 +270,13 @@ final class LoginHandler extends ByteToMessageDecoder {
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
         state = State.DONE;
         TenantDirectory.Database found = known.databases().get(database);
+        // Checked after the password, so that the refusal tells a stranger nothing about which databases exist.
+        if (found != null && !found.allowed().allows(connection.remote)) {
+            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+            connection.fatal(
+                    notAllowed("Connect from another address, or add this one to the database's allowed_addresses."));
+            return;
+        }
         boolean room = connection.loggedIn();
         if (found == null || !room) {
             connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));

@@ -186,7 +186,7 @@ final class SessionStatus {
             case ACTIVE -> protocol.transactionOver() ? PoolLook.State.IDLE : PoolLook.State.ACTIVE;
             case IDLE, CLOSED -> PoolLook.State.IDLE;
         };
-        InetSocketAddress from = connection.channel.remoteAddress() instanceof InetSocketAddress address
+        InetSocketAddress from = connection.remote instanceof InetSocketAddress address
                 ? address
                 : InetSocketAddress.createUnresolved("", 0);
         SslHandler tls = connection.channel.pipeline().get(SslHandler.class);

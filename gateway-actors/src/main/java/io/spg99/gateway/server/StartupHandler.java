@@ -5,13 +5,17 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.gateway.wire.StartupDecoder;
 import io.spg99.gateway.wire.StartupPacket;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,7 +119,7 @@ final class StartupHandler extends ByteToMessageDecoder {
                 LOG.info(
                         "session {}: cancel request matches no session, remote={}{}",
                         connection.id,
-                        ctx.channel().remoteAddress(),
+                        connection.remote,
                         failure == null ? "" : ", " + failure);
             }
             ctx.close();
@@ -127,15 +131,16 @@ final class StartupHandler extends ByteToMessageDecoder {
             connection.fatal(NO_TLS);
             return;
         }
-        connection.fromApi = connection
-                .gateway
-                .apiMark()
-                .get()
-                .filter(mark -> mark.matches(startup.protocolOptions()))
-                .isPresent();
-        if (!connection.fromApi
-                && (startup.minor() > 0 || !startup.protocolOptions().isEmpty())) {
-            connection.send(out -> ServerMessages.negotiateProtocolVersion(out, startup.protocolOptions()));
+        Optional<ApiMark> mark = connection.gateway.apiMark().get();
+        List<String> options = new ArrayList<>();
+        for (String option : startup.protocolOptions()) {
+            mark.flatMap(known -> known.client(option))
+                    .ifPresentOrElse(
+                            client -> connection.remote = new InetSocketAddress(client, 0), () -> options.add(option));
+        }
+        connection.fromApi = mark.filter(known -> known.matches(options)).isPresent();
+        if (!connection.fromApi && (startup.minor() > 0 || !options.isEmpty())) {
+            connection.send(out -> ServerMessages.negotiateProtocolVersion(out, options));
         }
         LoginHandler login = new LoginHandler(connection, startup.parameters());
         ctx.pipeline().replace(this, "login", login);

@@ -6,6 +6,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -52,6 +53,7 @@ final class GatewayFixture {
     final GatewayServer server;
     private final DatabaseLeases leases;
     volatile boolean directoryDown;
+    volatile AddressRanges allowed = AddressRanges.NONE;
 
     /** Of the database. */
     volatile PoolMode poolMode = PoolMode.TRANSACTION;
@@ -148,7 +150,7 @@ final class GatewayFixture {
         return new TenantDirectory() {
             @Override
             public CompletionStage<Optional<Tenant>> find(String user) {
-                return directoryDown ? down() : oneTenant(poolMode).find(user);
+                return directoryDown ? down() : oneTenant(poolMode, allowed).find(user);
             }
 
             @Override
@@ -163,12 +165,16 @@ final class GatewayFixture {
     }
 
     static TenantDirectory oneTenant(PoolMode poolMode) {
+        return oneTenant(poolMode, AddressRanges.NONE);
+    }
+
+    private static TenantDirectory oneTenant(PoolMode poolMode, AddressRanges allowed) {
         TenantDirectory.Tenant tenant = new TenantDirectory.Tenant(
                 TestPostgres.USER,
                 VERIFIER.toStored(),
                 Map.of(
                         TestPostgres.DATABASE,
-                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER)),
+                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed),
                         PARENT,
                         new TenantDirectory.Database("db-0", poolMode)));
         return user -> CompletableFuture.completedFuture(

@@ -9,7 +9,11 @@ final class DatabaseSummary {
             "tenant",
             "name",
             "state",
+            "restoring",
             "last_error",
+            "parent",
+            "branched_at",
+            "expires_at",
             "size",
             "current_profile",
             "target_profile",
@@ -23,6 +27,9 @@ final class DatabaseSummary {
             "allowed_addresses",
             "active_connections",
             "storage_bytes",
+            "history_bytes",
+            HistoryRetention.FIELD,
+            "archive_lag_seconds",
             "last_used_at");
 
     private DatabaseSummary() {}
@@ -49,7 +56,7 @@ final class DatabaseSummary {
         output.one(details);
     }
 
-    private static Json summary(Json database) {
+    static Json summary(Json database) {
         Json summary = Json.object();
         for (String field : FIELDS) {
             Json value = database.get(field);
@@ -68,6 +75,7 @@ final class DatabaseSummary {
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
             case "allowed_addresses" -> !database.get(field).items().isEmpty();
+            case "restoring" -> database.get(field).isTrue();
             default -> true;
         };
     }

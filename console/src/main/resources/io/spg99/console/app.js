@@ -2,17 +2,14 @@
 
 import { html, nothing, render } from 'lit-html';
 import { get, onLoggedOut, post, remove } from './api.js';
-import { ActivityPage } from './activity.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from './databases.js';
 import { openFinder } from './finder.js';
-import { KeysPage } from './keys.js';
 import { LaterPage } from './later.js';
 import * as live from './live.js';
 import { loginView } from './login.js';
 import { loadProfiles } from './profiles.js';
 import { forgetSession, holder, setHolder } from './rights.js';
-import { TenantsPage } from './tenants.js';
 import { attempt, messagesView, onUpdate, update } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
 
@@ -52,15 +49,15 @@ function pageFor() {
   const [first, tenant, name, part] = path.split('/').map(decodeURIComponent);
   switch (first) {
     case 'tenants':
-      return new TenantsPage();
+      return new LaterPage(async () => new (await import('./tenants.js')).TenantsPage());
     case 'keys':
-      return new KeysPage();
+      return new LaterPage(async () => new (await import('./keys.js')).KeysPage());
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
     case 'page_reads':
       return new LaterPage(async () => new (await import('./storage.js')).StoragePage());
     case 'activity':
-      return new ActivityPage();
+      return new LaterPage(async () => new (await import('./activity.js')).ActivityPage());
     default:
       return tenant && name ? new DatabasePage(tenant, name, part, query) : new DatabasesPage(query);
   }

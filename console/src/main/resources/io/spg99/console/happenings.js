@@ -11,6 +11,14 @@ import { hasText, t } from './words.js';
 /** The texts for values of settings. @type {Record<string, string>} */
 const VALUES = { true: 'on', false: 'off' };
 
+/** What an operation is called if it copies another database. @type {Record<string, string>} */
+const FROM_ANOTHER = { createDatabase: 'createBranch', restoreDatabase: 'resetDatabase' };
+
+/** How the server's reason for a change shows its cause. @type {Record<string, RegExp>} */
+const CAUSES = { idle: /\bidle\b/i, autoscaler: /\bautoscaler\b/i, restore: /\brestored?\b|^(reset|recovery) to/i, expiry: /\bexpired\b/i };
+
+const TIME = /^\d{4}-\d\d-\d\dT/;
+
 /**
  * @param {Happening} event
  * @param {boolean} named whether to say which database it was
@@ -25,20 +33,32 @@ export function happeningView(event, named) {
 /** @param {Happening} event @param {boolean} named */
 function operationView(event, named) {
   const about = named ? [event.tenant, event.name].filter(Boolean).join(' / ') : event.name;
-  return html`<b>${event.by}</b> ${t(`o_${event.operation}`)} <b>${about}</b>
-    <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)}`;
+  const { source } = event;
+  const operation = (source && source.database !== event.name && FROM_ANOTHER[event.operation ?? '']) || event.operation;
+  return html`<b>${event.by}</b> ${t(`o_${operation}`)} <b>${about}</b>
+    <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)} ${source ? sourceView(source) : nothing}`;
+}
+
+/** @param {import('./types.js').Source} source */
+function sourceView({ database, at, at_lsn }) {
+  return html`<span class="change">${t('from_moment', { database, moment: at ? moment(at) : `LSN ${at_lsn}` })}</span>`;
 }
 
 /** @param {{setting: string, from: string, to: string}} change */
 function settingView({ setting, from, to }) {
   /** @param {string} value */
-  const text = (value) => (PROFILES.includes(value) ? profileText(value) : t(VALUES[value] ?? value));
+  const text = (value) => (PROFILES.includes(value) ? profileText(value) : TIME.test(value) ? moment(value) : t(VALUES[value] ?? value));
   return html`<span class="change">${t(setting)}: ${text(from)} → <b>${text(to)}</b></span>`;
+}
+
+/** @param {string} [reason] */
+function causeOf(reason = '') {
+  return Object.keys(CAUSES).find((cause) => CAUSES[cause].test(reason));
 }
 
 /** The server's reason is English, so the kind of the change says in the user's language what happened. @param {Happening} event */
 function reasonView({ from, to, reason = '' }) {
-  const cause = /\b(idle|autoscaler)\b/i.exec(reason)?.[1].toLowerCase();
+  const cause = causeOf(reason);
   const word = [`why_${to}_${cause}`, `why_${from}_${to}`, `why_${to}`].find(hasText);
   return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${reason}</small></span>`;
 }
@@ -47,7 +67,8 @@ function reasonView({ from, to, reason = '' }) {
 function changeView(event, named) {
   const name = named ? html`<b>${event.tenant} / ${event.name}</b> ` : nothing;
   if (event.kind === 'state') {
-    return html`${name}${stateView(event.to ?? '')} ${reasonView(event)}`;
+    const state = event.to === 'creating' && causeOf(event.reason) === 'restore' ? 'restoring' : (event.to ?? '');
+    return html`${name}${stateView(state)} ${reasonView(event)}`;
   }
   const phase = event.to === 'STEADY' ? t('profile') : t(`p_${event.to}`);
   return html`${name}${phase} ${reasonView(event)}`;

@@ -85,7 +85,7 @@ final class ControlRole {
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
-    void start(Catalog catalog, ShardedDatabases databases, Meter usage) throws IOException {
+    void start(Catalog catalog, ShardedDatabases databases, HistoryGate gate, Meter usage) throws IOException {
         this.catalog = catalog;
         if (settings.member().tls().isPresent()) {
             AdminAccess.requireCatalog(settings.data());
@@ -106,7 +106,7 @@ final class ControlRole {
                         new NodeList(system),
                         usage,
                         Optional.of(settings.secrets().apiMark()),
-                        databases));
+                        new GatedHistories(databases, gate)));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
     }
 
@@ -204,6 +204,7 @@ final class ControlRole {
         return new Admission(
                 node.pki().authority().orElseThrow(),
                 settings.secrets(),
+                settings.member().recovery(),
                 this::apiUrls,
                 node.resources().blocking());
     }

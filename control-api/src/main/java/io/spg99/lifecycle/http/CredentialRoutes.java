@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Permission;
@@ -19,9 +20,11 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 final class CredentialRoutes {
 
     private final Catalog catalog;
+private final ApiSettings settings;
     private final Supplier<String> gatewayAddress;
 
-    CredentialRoutes(ApiServices services) {
+    CredentialRoutes(ApiServices services, ApiSettings settings) {
+this.settings = settings;
         this.catalog = services.catalog();
         this.gatewayAddress = services.gatewayAddress();
     }
@@ -69,6 +72,7 @@ final class CredentialRoutes {
         json.put("pg_password", credentials.password());
         json.put("dsn", lines.dsn(database.name()));
         json.put("connect", lines.of(database.name()));
+if (settings.operatorCertificate()) { json.put("platform_server_name", Protocol.PLATFORM_SERVER_NAME); }
         return json;
     }
 }

@@ -86,7 +86,7 @@ final class DatabaseRoutes {
         this.settings = settings;
         this.answers = new DatabaseAnswers(catalog);
         this.sources = new Sources(services);
-        this.credentials = new CredentialRoutes(services);
+        this.credentials = new CredentialRoutes(services, settings);
     }
 
     List<Route> routes() {

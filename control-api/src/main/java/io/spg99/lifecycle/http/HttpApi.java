@@ -84,7 +84,7 @@ public final class HttpApi {
                         new TenantRoutes(services, settings).routes(),
                         new AllDatabasesRoutes(services).routes(),
                         new DatabaseRoutes(services, settings).routes(),
-                        new CredentialRoutes(services).routes(),
+                        new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services).routes(),
                         new LogRoutes(services, streams).routes(),
                         new NodeRoutes(

@@ -182,7 +182,7 @@ final class DatabaseCommands {
             throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
         }
         return Json.of(Times.from(call.api().now()).after("--expires", text).toString());
-}
+    }
 
     /** Each text may have several ranges with commas between them. The word "any" alone is the empty list. */
     static Json addresses(Stream<String> texts) {
@@ -218,7 +218,7 @@ final class DatabaseCommands {
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
                     + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires,"
- + " --allowed-addresses");
+                    + " --allowed-addresses");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {

@@ -30,7 +30,14 @@ record DesiredState(List<Tenant> tenants) {
 
     /** The names are the same in the file and in the API. */
     static final List<String> SETTINGS = List.of(
-            "size", "idle_timeout", "min_profile", "max_profile", "autoscale", "pool_mode", HistoryRetention.FIELD, "allowed_addresses");
+            "size",
+            "idle_timeout",
+            "min_profile",
+            "max_profile",
+            "autoscale",
+            "pool_mode",
+            HistoryRetention.FIELD,
+            "allowed_addresses");
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
 

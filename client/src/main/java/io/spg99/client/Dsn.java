@@ -37,10 +37,11 @@ record Dsn(
     /** @throws Failure if there is no such database */
     static Dsn of(Call call) {
         DatabaseName name = call.database();
-// A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
-boolean branch = !call.api().get(name.path()).get("parent").isNull();
-Json credentials = call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
-String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
+        // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
+        boolean branch = !call.api().get(name.path()).get("parent").isNull();
+        Json credentials =
+                call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
+        String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
         URI parts = URI.create(uri);
         String[] login = String.valueOf(parts.getUserInfo()).split(":", 2);
         if (parts.getHost() == null || login.length != 2) {

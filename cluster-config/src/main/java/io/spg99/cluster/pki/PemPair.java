@@ -39,10 +39,9 @@ final class PemPair {
             throw new IOException("the certificate has a key of type " + algorithm + ": use an RSA or EC key");
         }
         PrivateKey matching = matching(info, own)
-                .orElseThrow(() -> new IOException(
-                        "the key does not belong to the first certificate in the file (%s):"
-                                        .formatted(own.getSubjectX500Principal())
-                                + " use its key, and put the server's certificate before those of the CAs"));
+                .orElseThrow(() -> new IOException("the key does not belong to the first certificate in the file (%s):"
+                                .formatted(own.getSubjectX500Principal())
+                        + " use its key, and put the server's certificate before those of the CAs"));
         return new PrivateKeyEntry(matching, chain.toArray(X509Certificate[]::new));
     }
 

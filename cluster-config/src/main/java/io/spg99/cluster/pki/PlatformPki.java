@@ -365,11 +365,10 @@ public final class PlatformPki implements Identities {
         } catch (GeneralSecurityException e) {
             // The platform writes only files that it can read, so the same advice holds.
         }
-        throw new IOException(
-                ("%s is not a certificate that the platform generated: move it and its key to another"
- + " directory, and name them in %s and %s;"
- + " a node without the role control must then run 'spg99 join' again")
-                        .formatted(certificate, OperatorCertificate.CERTIFICATE, OperatorCertificate.KEY));
+        throw new IOException(("%s is not a certificate that the platform generated: move it and its key to another"
+                        + " directory, and name them in %s and %s;"
+                        + " a node without the role control must then run 'spg99 join' again")
+                .formatted(certificate, OperatorCertificate.CERTIFICATE, OperatorCertificate.KEY));
     }
 
     /** Whether a certificate can have this name: an IP address, or a DNS name that may begin with a wildcard. */

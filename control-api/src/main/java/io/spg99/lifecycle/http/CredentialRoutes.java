@@ -20,11 +20,11 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 final class CredentialRoutes {
 
     private final Catalog catalog;
-private final ApiSettings settings;
+    private final ApiSettings settings;
     private final Supplier<String> gatewayAddress;
 
     CredentialRoutes(ApiServices services, ApiSettings settings) {
-this.settings = settings;
+        this.settings = settings;
         this.catalog = services.catalog();
         this.gatewayAddress = services.gatewayAddress();
     }
@@ -72,7 +72,9 @@ this.settings = settings;
         json.put("pg_password", credentials.password());
         json.put("dsn", lines.dsn(database.name()));
         json.put("connect", lines.of(database.name()));
-if (settings.operatorCertificate()) { json.put("platform_server_name", Protocol.PLATFORM_SERVER_NAME); }
+        if (settings.operatorCertificate()) {
+            json.put("platform_server_name", Protocol.PLATFORM_SERVER_NAME);
+        }
         return json;
     }
 }

@@ -271,7 +271,8 @@ class ThreeMachinesIT {
     /** With no other role, it does not read the bucket, and so cannot know of the recovery. */
     private void startOldSafekeeper() throws IOException {
         Files.writeString(
-                home(MACHINES).resolve("node.conf"), configuration(MACHINES).replaceFirst("roles = \\[.*?]", "roles = [safekeeper]"));
+                home(MACHINES).resolve("node.conf"),
+                configuration(MACHINES).replaceFirst("roles = \\[.*?]", "roles = [safekeeper]"));
         running.add(begin(MACHINES, "spg99 node --config node.conf", "node.out"));
         awaitNode(MACHINES, "Waiting for the cluster");
     }

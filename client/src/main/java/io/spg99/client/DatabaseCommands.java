@@ -98,6 +98,7 @@ final class DatabaseCommands {
                 .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
                 .option("--autoscale on|off", "Whether the size follows the load.")
                 .option("--pool-mode transaction|session", "How long a client keeps a server connection.")
+                .option("--allowed-addresses LIST", "The client addresses or CIDR ranges, with commas; or any.")
                 .option("--history-retention TIME", "How far back it can be restored: 0, 12h, up to 35d (default: 1d).")
                 .option("--expires TIME", "When it is deleted: a time, a duration such as 2d, or never.");
     }
@@ -159,6 +160,8 @@ final class DatabaseCommands {
                         "idle_timeout",
                         Durations.parse(text).map(Durations::format).orElse(text)));
         call.value("--autoscale").ifPresent(value -> settings.with("autoscale", value.equals("on")));
+        call.value("--allowed-addresses")
+                .ifPresent(text -> settings.with("allowed_addresses", addresses(Stream.of(text))));
         call.value("--history-retention").ifPresent(text -> settings.with(HistoryRetention.FIELD, retention(text)));
         call.value("--expires").ifPresent(text -> settings.with("expires_at", expiry(call, text)));
         return settings;
@@ -179,6 +182,16 @@ final class DatabaseCommands {
             throw Failure.wrongCall("--expires %s: add a unit, as in 12h or 7d, or write never".formatted(text));
         }
         return Json.of(Times.from(call.api().now()).after("--expires", text).toString());
+    }
+
+    /** Each text may have several ranges with commas between them. The word "any" alone is the empty list. */
+    static Json addresses(Stream<String> texts) {
+        List<String> ranges =
+                texts.flatMap(text -> Stream.of(text.strip().split("[,\\s]+"))).toList();
+        return Json.list(
+                ranges.equals(List.of("any"))
+                        ? List.of()
+                        : ranges.stream().map(Json::of).toList());
     }
 
     private static void create(Call call) {
@@ -204,7 +217,8 @@ final class DatabaseCommands {
         Json settings = settings(call);
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
-                    + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires");
+                    + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires,"
+                    + " --allowed-addresses");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {

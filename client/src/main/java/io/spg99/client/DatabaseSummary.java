@@ -24,6 +24,7 @@ final class DatabaseSummary {
             "max_profile",
             "idle_timeout",
             "pool_mode",
+            "allowed_addresses",
             "active_connections",
             "storage_bytes",
             "history_bytes",
@@ -73,6 +74,7 @@ final class DatabaseSummary {
             case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
+            case "allowed_addresses" -> !database.get(field).items().isEmpty();
             case "restoring" -> database.get(field).isTrue();
             default -> true;
         };

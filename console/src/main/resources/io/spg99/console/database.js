@@ -419,6 +419,11 @@ export class DatabasePage {
           ><small>${t('pool_mode_hint')}</small></label
         >
         <label
+          >${t('allowed_addresses')}<input name="allowed_addresses" autocomplete="off" ?disabled=${fixed}
+            .defaultValue=${database.allowed_addresses?.join(', ') ?? ''}
+          /><small>${t('allowed_addresses_hint')}</small></label
+        >
+        <label
           >${t('history_retention')}<input name="history_retention" required autocomplete="off" ?disabled=${fixed} .defaultValue=${database.history_retention} /><small
             >${t('history_retention_hint')}</small
           ></label

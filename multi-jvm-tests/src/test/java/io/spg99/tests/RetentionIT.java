@@ -18,6 +18,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
+import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
@@ -35,7 +36,7 @@ class RetentionIT {
     @Test
     void givenManyUpdates_whenTheRetentionIsShortened_thenOnlyTheLiveDataAndTheBranchesRemain() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
-        try (DevProcess dev = DevProcess.start(directory.resolve("data"), "-Dspg99.pageserver.retention=1s")) {
+        try (DevProcess dev = DevProcess.start(directory.resolve("data"), Map.of("SPG99_SNAPSHOT_RETENTION", "1s"))) {
             ApiClient api = dev.api();
             Path timelines = dev.data().resolve("objects/timelines");
             execute(
@@ -81,8 +82,7 @@ class RetentionIT {
                 .atMost(Limits.HANG)
                 .ignoreExceptions()
                 .untilAsserted(() -> assertTrue(
-                        size(timeline) <= liveBytes * 3 / 2 + segment,
-                        size(timeline) + " bytes for " + liveBytes + " in " + LiveTree.paths(timeline)));
+                        size(timeline) <= liveBytes * 3 / 2 + segment, size(timeline) + " bytes for " + liveBytes));
     }
 
     private static ApiClient.Answer branch(ApiClient api, String name, Instant at) {

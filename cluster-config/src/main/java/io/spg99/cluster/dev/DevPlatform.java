@@ -11,6 +11,7 @@ import io.spg99.cluster.node.Node;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.SystemTimeline;
@@ -185,8 +186,17 @@ public final class DevPlatform {
                 Node node = Node.start(
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
-                return new DevPlatform(options, directory, node, pki, apiKey);
+                return new DevPlatform(
+                        options, directory, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
             }
+        }
+
+        /** The welcome, the demo database and the command line all need a valid key in {@code dev.json}. */
+        private String replaceKey(Node node) throws IOException {
+            String apiKey = directory.replaceApiKey();
+            node.ensureKey(apiKey);
+            progress.accept("The API key in dev.json was revoked, so dev.json gets a new one.");
+            return apiKey;
         }
 
         /** An option is easily forgotten, and the errors that follow would not say why they come. */
@@ -268,9 +278,12 @@ public final class DevPlatform {
             // It was made with what the option was then.
             DemoDatabase.setIdleTimeout(apiUrl, apiKey, TENANT, DATABASE, options.idleTimeout());
         }
+        // With the operator's certificate, a line that names the platform's CA would not connect.
+        Optional<Path> ca = OperatorCertificate.isSet(SettingsFile.withDefaults(options.settings()))
+                ? Optional.empty()
+                : Optional.of(pki.caCertificate());
         return node.credentials(TENANT, DATABASE)
-                .map(login -> new ConnectionLines(
-                        gateway(), login.pgUser(), login.password(), Optional.of(pki.caCertificate())));
+                .map(login -> new ConnectionLines(gateway(), login.pgUser(), login.password(), ca));
     }
 
     /** Stops and wakes the demo database {@code rounds} times, for the sake of what the JVM learns by it. */

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.pki.ApiCertificates;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
@@ -13,6 +15,7 @@ import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.storage.replication.IdentitySocketFactory;
+import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.SecureRandom;
@@ -25,10 +28,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import javax.net.ssl.SSLContext;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContext;
 
 /** Serves the HTTP API of a control node, and runs the reconciler that keeps the catalog up to date. */
 final class ControlRole {
@@ -47,6 +52,9 @@ final class ControlRole {
 
     /** Null until the early or the full API listens. */
     private @Nullable ApiPort api;
+
+    /** Null until first used. */
+    private @Nullable ApiSettings apiSettings;
 
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
@@ -68,7 +76,9 @@ final class ControlRole {
                         admission(),
                         new NodeList(system),
                         earlyTokens,
-                        settings.secrets().apiKey())
+                        AdminAccess.requiresCatalog(settings.data())
+                                ? ""
+                                : settings.secrets().apiKey())
                 .start(system, apiSettings())
                 .toCompletableFuture()
                 .join();
@@ -77,10 +87,10 @@ final class ControlRole {
     /** Serves the whole API, and takes over the port of the early API if that was started. */
     void start(Catalog catalog, ShardedDatabases databases, HistoryGate gate, Meter usage) throws IOException {
         this.catalog = catalog;
-        catalog.apiKeys()
-                .ensure("bootstrap", settings.secrets().apiKey())
-                .toCompletableFuture()
-                .join();
+        if (settings.member().tls().isPresent()) {
+            AdminAccess.requireCatalog(settings.data());
+        }
+        ensureKey(settings.secrets().apiKey());
         health.watch(catalog);
         startApi(
                 apiSettings(),
@@ -98,6 +108,25 @@ final class ControlRole {
                         Optional.of(settings.secrets().apiMark()),
                         new GatedHistories(databases, gate)));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+    }
+
+    /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */
+    void ensureKey(String apiKey) {
+        Objects.requireNonNull(catalog)
+                .apiKeys()
+                .ensure("bootstrap", apiKey)
+                .toCompletableFuture()
+                .join();
+    }
+
+    /** Blocks. */
+    boolean isValidKey(String apiKey) {
+        return Objects.requireNonNull(catalog)
+                .apiKeys()
+                .find(apiKey)
+                .toCompletableFuture()
+                .join()
+                .isPresent();
     }
 
     private void startApi(ApiSettings apiSettings, ApiServices services) {
@@ -135,12 +164,40 @@ final class ControlRole {
                 .join();
     }
 
+    /** The early and the full API share one port, and so their settings. */
     private ApiSettings apiSettings() throws IOException {
+        if (apiSettings == null) {
+            apiSettings = readApiSettings();
+        }
+        return apiSettings;
+    }
+
+    private ApiSettings readApiSettings() throws IOException {
         ApiSettings plain = ApiSettings.from(
-                node.config(), settings.member().bind(), settings.doors().http());
-        return settings.member().tls().isPresent()
-                ? plain.withTls(IdentitySocketFactory.context(node.pki().gatewayServer(settings.externalHosts())))
-                : plain;
+                        node.config(),
+                        settings.member().bind(),
+                        settings.doors().http())
+                .withNodeSecret(AdminAccess.renewNodeSecret(settings.data()));
+        ApiSettings chosen = OperatorCertificate.isSet(node.config()) ? plain.withOperatorCertificate() : plain;
+        return settings.member().tls().isPresent() ? chosen.withTls(tls()) : chosen;
+    }
+
+    private SSLContext tls() throws IOException {
+        TlsIdentity generated = node.pki().gatewayServer(settings.externalHosts());
+        Optional<OperatorCertificate> operators = OperatorCertificate.of(node.config());
+        if (operators.isEmpty()) {
+            return IdentitySocketFactory.context(generated);
+        }
+        ApiCertificates certificates =
+                new ApiCertificates(generated, operators.get().refresh());
+        Duration interval = node.config().getDuration("spg99.gateway.tls.reload-interval");
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        interval,
+                        interval,
+                        () -> certificates.use(operators.get().refresh()),
+                        ExecutionContext.fromExecutor(node.resources().blocking()));
+        return certificates.context();
     }
 
     private Admission admission() {

@@ -92,6 +92,9 @@ public record IssuedIdentities(Path directory) implements Identities {
             throw new IOException("this node has no certificate for that role, so run 'spg99 join' again: missing="
                     + identity.certificate().getFileName());
         }
+        if (name.equals(PlatformPki.GATEWAY_SERVER)) {
+            PlatformPki.requireGenerated(identity.certificate());
+        }
         return identity;
     }
 }

@@ -49,6 +49,7 @@ public final class ApiPort {
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {
         return http.withServerHeader(Optional.empty())
                 .withMaxConnections(MOST_CONNECTIONS + MOST_REFUSED)
+                .withRemoteAddressAttribute(true)
                 .withParsingErrorHandler(ParseErrors.class.getName())
                 .withTerminationDeadlineExceededResponse(Responses.outcomeUnknown("the server stopped"))
                 .withTimeouts(http.getTimeouts()

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import java.time.Duration;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
  * How the API is served.
@@ -15,6 +16,8 @@ import javax.net.ssl.SSLContext;
  * @param idleTimeout      of databases that are made without one; zero for never
  * @param requestTimeout   a request that takes longer is answered with 503
  * @param tls              empty: plain HTTP
+ * @param nodeSecret       empty: no request can prove access to the node
+ * @param operatorCertificate whether clients get the operator's certificate instead of the generated one
  */
 public record ApiSettings(
         String host,
@@ -22,7 +25,19 @@ public record ApiSettings(
         boolean lifecycleActions,
         Duration idleTimeout,
         Duration requestTimeout,
-        Optional<SSLContext> tls) {
+        Optional<SSLContext> tls,
+        Optional<NodeSecret> nodeSecret,
+        boolean operatorCertificate) {
+
+    public ApiSettings(
+            String host,
+            int port,
+            boolean lifecycleActions,
+            Duration idleTimeout,
+            Duration requestTimeout,
+            Optional<SSLContext> tls) {
+        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, Optional.empty(), false);
+    }
 
     /** Plain HTTP. */
     public ApiSettings(String host, int port, boolean lifecycleActions, Duration idleTimeout, Duration requestTimeout) {
@@ -30,7 +45,35 @@ public record ApiSettings(
     }
 
     public ApiSettings withTls(SSLContext context) {
-        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, Optional.of(context));
+        return new ApiSettings(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                Optional.of(context),
+                nodeSecret,
+                operatorCertificate);
+    }
+
+    public ApiSettings withNodeSecret(NodeSecret secret) {
+        return new ApiSettings(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                tls,
+                Optional.of(secret),
+                operatorCertificate);
+    }
+
+    public ApiSettings withOperatorCertificate() {
+        return new ApiSettings(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true);
+    }
+
+    boolean hasNodeSecret(HttpRequest request) {
+        return nodeSecret.filter(secret -> secret.isIn(request)).isPresent();
     }
 
     /** Reads {@code spg99.lifecycle}. */

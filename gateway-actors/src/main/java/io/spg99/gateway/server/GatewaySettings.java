@@ -1,9 +1,13 @@
 package io.spg99.gateway.server;
 
 import com.typesafe.config.Config;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.LoginBackoff;
 import java.nio.file.Path;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * How a Gateway runs; {@code reference.conf} has the defaults and says what each means.
@@ -21,7 +25,37 @@ public record GatewaySettings(
         Limits limits,
         LoginBackoff.Settings backoff,
         Pool pool,
-        boolean plaintext) {
+        boolean plaintext,
+        Addresses addresses) {
+
+    public GatewaySettings(
+            String host,
+            int port,
+            int ioThreads,
+            TlsFiles tls,
+            Times times,
+            Limits limits,
+            LoginBackoff.Settings backoff,
+            Pool pool,
+            boolean plaintext) {
+        this(
+                host,
+                port,
+                ioThreads,
+                tls,
+                times,
+                limits,
+                backoff,
+                pool,
+                plaintext,
+                new Addresses(AddressRanges.NONE, AddressRanges.NONE));
+    }
+
+    /**
+     * @param proxies the peers whose PROXY header is believed
+     * @param administrators the clients that may use the admin console
+     */
+    public record Addresses(AddressRanges proxies, AddressRanges administrators) {}
 
     /**
      * @param serverCertificate PEM chain shown to clients
@@ -31,6 +65,8 @@ public record GatewaySettings(
      * @param backendCa         PEM; a compute's certificate must be signed by it
      * @param backendName       DNS name a compute's certificate must carry
      * @param reloadInterval    how often the files are looked at for a change
+     * @param operators         the operator's pair, shown instead of {@code serverCertificate}. The supplier
+     *                          may block, and returns the same object until the pair changes.
      */
     public record TlsFiles(
             Path serverCertificate,
@@ -39,7 +75,28 @@ public record GatewaySettings(
             Path clientKey,
             Path backendCa,
             String backendName,
-            Duration reloadInterval) {}
+            Duration reloadInterval,
+            Optional<Supplier<PrivateKeyEntry>> operators) {
+
+        public TlsFiles(
+                Path serverCertificate,
+                Path serverKey,
+                Path clientCertificate,
+                Path clientKey,
+                Path backendCa,
+                String backendName,
+                Duration reloadInterval) {
+            this(
+                    serverCertificate,
+                    serverKey,
+                    clientCertificate,
+                    clientKey,
+                    backendCa,
+                    backendName,
+                    reloadInterval,
+                    Optional.empty());
+        }
+    }
 
     /** @param idleTransaction zero for no limit */
     public record Times(
@@ -82,6 +139,11 @@ public record GatewaySettings(
 
     /** Reads the section {@code spg99.gateway}. */
     public static GatewaySettings from(Config gateway) {
+        return from(gateway, Optional.empty());
+    }
+
+    /** @param operators see {@link TlsFiles} */
+    public static GatewaySettings from(Config gateway, Optional<Supplier<PrivateKeyEntry>> operators) {
         return new GatewaySettings(
                 gateway.getString("host"),
                 gateway.getInt("port"),
@@ -93,7 +155,8 @@ public record GatewaySettings(
                         Path.of(gateway.getString("tls.client-key")),
                         Path.of(gateway.getString("tls.backend-ca")),
                         gateway.getString("tls.backend-name"),
-                        gateway.getDuration("tls.reload-interval")),
+                        gateway.getDuration("tls.reload-interval"),
+                        operators),
                 new Times(
                         gateway.getDuration("login-timeout"),
                         gateway.getDuration("wake-timeout"),
@@ -125,15 +188,18 @@ public record GatewaySettings(
                         gateway.getDuration("pool.linger"),
                         gateway.getInt("pool.prepared-per-server"),
                         gateway.getBytes("pool.statement-bytes")),
-                false);
+                false,
+                new Addresses(
+                        AddressRanges.parse(gateway.getStringList("trusted-proxies")),
+                        AddressRanges.parse(gateway.getStringList("admin-addresses"))));
     }
 
     GatewaySettings withLimits(Limits others) {
-        return new GatewaySettings(host, port, ioThreads, tls, times, others, backoff, pool, plaintext);
+        return new GatewaySettings(host, port, ioThreads, tls, times, others, backoff, pool, plaintext, addresses);
     }
 
     /** For benchmarks: no configuration lets clients do without TLS. */
     public GatewaySettings withPlaintext() {
-        return new GatewaySettings(host, port, ioThreads, tls, times, limits, backoff, pool, true);
+        return new GatewaySettings(host, port, ioThreads, tls, times, limits, backoff, pool, true, addresses);
     }
 }

@@ -6,6 +6,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -52,6 +53,7 @@ final class GatewayFixture {
     final GatewayServer server;
     private final DatabaseLeases leases;
     volatile boolean directoryDown;
+    volatile AddressRanges allowed = AddressRanges.NONE;
 
     /** Of the database. */
     volatile PoolMode poolMode = PoolMode.TRANSACTION;
@@ -72,7 +74,11 @@ final class GatewayFixture {
 
     /** One more Gateway of the same cluster, counted with the first. */
     GatewayServer start(String overrides) throws Exception {
-        return GatewayServer.start(actors.system(), settings(postgres, overrides), directory(), leases, metrics)
+        return start(settings(postgres, overrides));
+    }
+
+    GatewayServer start(GatewaySettings settings) throws Exception {
+        return GatewayServer.start(actors.system(), settings, directory(), leases, metrics)
                 .toCompletableFuture()
                 .get(30, TimeUnit.SECONDS);
     }
@@ -116,13 +122,17 @@ final class GatewayFixture {
     }
 
     static GatewaySettings settings(GatewayCertificates certificates, String overrides) {
+        return GatewaySettings.from(config(certificates, overrides));
+    }
+
+    static Config config(GatewayCertificates certificates, String overrides) {
         Config tls = ConfigFactory.parseMap(Map.of(
                 "tls.server-certificate", certificates.server().certificate().toString(),
                 "tls.server-key", certificates.server().key().toString(),
                 "tls.client-certificate", certificates.client().certificate().toString(),
                 "tls.client-key", certificates.client().key().toString(),
                 "tls.backend-ca", certificates.ca().toString()));
-        return GatewaySettings.from(ConfigFactory.parseString(overrides)
+        return ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseString("""
                         port = 0
                         wake-timeout = 60s
@@ -133,14 +143,14 @@ final class GatewayFixture {
                         pool.checkout-timeout = 60s
                         """))
                 .withFallback(tls)
-                .withFallback(ConfigFactory.load().getConfig("spg99.gateway")));
+                .withFallback(ConfigFactory.load().getConfig("spg99.gateway"));
     }
 
     private TenantDirectory directory() {
         return new TenantDirectory() {
             @Override
             public CompletionStage<Optional<Tenant>> find(String user) {
-                return directoryDown ? down() : oneTenant(poolMode).find(user);
+                return directoryDown ? down() : oneTenant(poolMode, allowed).find(user);
             }
 
             @Override
@@ -155,12 +165,16 @@ final class GatewayFixture {
     }
 
     static TenantDirectory oneTenant(PoolMode poolMode) {
+        return oneTenant(poolMode, AddressRanges.NONE);
+    }
+
+    private static TenantDirectory oneTenant(PoolMode poolMode, AddressRanges allowed) {
         TenantDirectory.Tenant tenant = new TenantDirectory.Tenant(
                 TestPostgres.USER,
                 VERIFIER.toStored(),
                 Map.of(
                         TestPostgres.DATABASE,
-                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER)),
+                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed),
                         PARENT,
                         new TenantDirectory.Database("db-0", poolMode)));
         return user -> CompletableFuture.completedFuture(

@@ -6,6 +6,7 @@ import io.spg99.compute.log.ShownText;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -61,7 +62,7 @@ final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (!check && !yes && System.console() == null) {
+        if (!check && !yes && terminal().isEmpty()) {
             throw new UserError("there is no terminal to ask for confirmation: add --yes to recover, or --check to"
                     + " change nothing");
         }
@@ -71,12 +72,16 @@ final class RecoverCommand implements Callable<Integer> {
     }
 
     private boolean confirm() {
-        Console terminal = System.console();
-        if (yes || terminal == null) {
-            return yes;
-        }
-        String typed = terminal.readLine("Type '%s' to continue: ", CONFIRMATION);
-        return typed != null && typed.strip().equalsIgnoreCase(CONFIRMATION);
+        return yes
+                || terminal()
+                        .map(console -> console.readLine("Type '%s' to continue: ", CONFIRMATION))
+                        .filter(typed -> typed.strip().equalsIgnoreCase(CONFIRMATION))
+                        .isPresent();
+    }
+
+    /** With the launcher's JVM options, there is no console unless input and output are a terminal. */
+    private static Optional<Console> terminal() {
+        return Optional.ofNullable(System.console());
     }
 
     /** The lines quote what is in the bucket. */

@@ -376,12 +376,6 @@ public final class PlatformPki implements Identities {
         return isAddress(name) ? IPAddress.isValid(name) : name.matches("(\\*\\.)?[\\w-][\\w.-]{0,252}");
     }
 
-    /** Whether the certificate has all these names. */
-    static boolean covers(Path certificate, List<String> names) throws IOException {
-        return issuedFor(certificate)
-                .containsAll(names.stream().map(PlatformPki::normalized).toList());
-    }
-
     private static boolean isAddress(String name) {
         return name.contains(":") || name.chars().allMatch(c -> c == '.' || Character.isDigit(c));
     }

@@ -31,22 +31,6 @@ final class PrivateServer {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
-    private static final String SETTINGS = """
-            listen_addresses = ''
-            unix_socket_directories = '%s'
-            port = 5432
-            huge_pages = off
-            dynamic_shared_memory_type = mmap
-            shared_buffers = 16MB
-            max_connections = 10
-            max_wal_senders = 0
-            max_worker_processes = 0
-            max_logical_replication_workers = 0
-            autovacuum = off
-            fsync = off
-            lc_messages = 'C'
-            """;
-
     @FunctionalInterface
     interface Reader<T> {
         T read(Connection connection) throws IOException, SQLException;
@@ -111,7 +95,7 @@ final class PrivateServer {
     private static void configure(OsUser user, Path pgdata, Path sockets) throws IOException {
         Map<String, String> files = Map.of(
                 "postgresql.conf",
-                SETTINGS.formatted(sockets),
+                settings(sockets),
                 "postgresql.auto.conf",
                 "",
                 "pg_hba.conf",
@@ -121,6 +105,24 @@ final class PrivateServer {
         for (Map.Entry<String, String> file : files.entrySet()) {
             user.writePrivate(pgdata.resolve(file.getKey()), file.getValue().getBytes(StandardCharsets.UTF_8));
         }
+    }
+
+    private static String settings(Path sockets) {
+        return """
+                listen_addresses = ''
+                unix_socket_directories = '%s'
+                port = 5432
+                huge_pages = off
+                dynamic_shared_memory_type = mmap
+                shared_buffers = 16MB
+                max_connections = 10
+                max_wal_senders = 0
+                max_worker_processes = 0
+                max_logical_replication_workers = 0
+                autovacuum = off
+                fsync = off
+                lc_messages = 'C'
+                """.formatted(sockets);
     }
 
     private static void awaitReady(PostgresProcess server) throws IOException {

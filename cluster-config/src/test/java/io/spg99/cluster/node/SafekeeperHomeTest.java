@@ -24,7 +24,7 @@ class SafekeeperHomeTest {
         SafekeeperHome.requireRecovery(SafekeeperHome.open(root, new SafekeeperId("sk1")), recovery);
 
         assertTrue(assertThrows(UserError.class, () -> SafekeeperHome.requireRecovery(root, recovery + 1))
-                .getMessage()
+                .toString()
                 .contains("from another recovery"));
     }
 }

@@ -64,7 +64,7 @@ class KeyBackupTest {
     }
 
     private static void assertRefused(String hint, Executable call) {
-        String message = assertThrows(UserError.class, call).getMessage();
+        String message = assertThrows(UserError.class, call).toString();
         assertTrue(message.contains(hint), message);
     }
 

@@ -36,7 +36,7 @@ class KeyFileTest {
     private static void assertRefused(String text, String passphrase, String hint) {
         String message = assertThrows(
                         UserError.class, () -> KeyFile.parse("f", text).decrypt(passphrase))
-                .getMessage();
+                .toString();
         assertTrue(message.contains(hint), message);
     }
 
@@ -91,7 +91,7 @@ class KeyFileTest {
             try {
                 assertEquals(KEYS, KeyFile.parse("f", changed).decrypt(PASSPHRASE));
             } catch (UserError e) {
-                assertTrue(e.getMessage().contains("damaged"), e.getMessage());
+                assertTrue(e.toString().contains("damaged"), e.getMessage());
             }
         }
     }

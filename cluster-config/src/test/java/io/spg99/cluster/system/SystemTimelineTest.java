@@ -134,7 +134,7 @@ class SystemTimelineTest {
 
         assertEquals(0, timeline.recovery());
         assertTrue(assertThrows(IOException.class, () -> timeline.base(this::make))
-                .getMessage()
+                .toString()
                 .contains("this node is from before"));
     }
 

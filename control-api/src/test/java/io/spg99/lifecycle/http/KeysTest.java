@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -95,11 +96,20 @@ class KeysTest {
             if (!route.pattern().contains("{tenant}")) {
                 continue;
             }
-            String body = route.body().filter(fields -> fields.contains("name")).isPresent()
-                    ? "{\"name\":\"more\"}"
-                    : route.body().filter(fields -> fields.contains("profile")).isPresent()
-                            ? "{\"profile\":\"L2\"}"
-                            : "{}";
+            String body = Stream.of("name", "profile", "at")
+                    .filter(field -> route.body()
+                            .filter(fields -> fields.contains(field))
+                            .isPresent())
+                    .findFirst()
+                    .map(
+                            Map.of(
+                                    "name",
+                                    "{\"name\":\"more\"}",
+                                    "profile",
+                                    "{\"profile\":\"L2\"}",
+                                    "at",
+                                    "{\"at\":\"now\"}")::get)
+                    .orElse("{}");
             TestApi.Answer answer = key.send(route.method().value(), path(route, "other"), body);
             int expected = route.access() == Route.Access.ACCOUNT ? 403 : 404;
             assertEquals(

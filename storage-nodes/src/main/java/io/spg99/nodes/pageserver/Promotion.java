@@ -26,17 +26,6 @@ final class Promotion {
     /** PostgreSQL logs this after it has removed old requests for a promotion. */
     private static final String STANDBY = "entering standby mode";
 
-    private static final String SETTINGS = """
-            unix_socket_directories = '"%s"'
-            port = 5432
-            # It would evaluate the tenant's index expressions, and change blocks that the new timeline can share.
-            autovacuum = off
-            max_worker_processes = 0
-            checkpoint_completion_target = 0
-            wal_init_zero = off
-            log_min_error_statement = panic
-            """;
-
     private final Replay replay;
     private final PostgresProcess server;
     private final Path sockets;
@@ -55,11 +44,19 @@ final class Promotion {
      * @param deadline for the replay, and again for the shutdown
      */
     static Promotion start(Replay replay, PgWalDirectory wal, Path sockets, Duration deadline) throws IOException {
+        String settings = """
+                unix_socket_directories = '"%s"'
+                port = 5432
+                # It would evaluate the tenant's index expressions, and change blocks that the new timeline can share.
+                autovacuum = off
+                max_worker_processes = 0
+                checkpoint_completion_target = 0
+                wal_init_zero = off
+                log_min_error_statement = panic
+                """.formatted(
+                sockets.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\""));
         replay.configure(
-                SETTINGS.formatted(sockets.toString()
-                        .replace("\\", "\\\\")
-                        .replace("'", "''")
-                        .replace("\"", "\"\"")),
+                settings,
                 "local all " + AgentSession.SUPERUSER + " peer map=local\n",
                 "local \"" + OsUser.own() + "\" " + AgentSession.SUPERUSER + "\n");
         CompletableFuture<Void> standby = new CompletableFuture<>();
@@ -69,7 +66,7 @@ final class Promotion {
             }
         });
         Promotion promotion = new Promotion(replay, server, sockets, deadline);
-        promotion.await("start", standby.applyToEither(server.ready(), nothing -> nothing));
+        promotion.await("start", standby.runAfterEither(server.ready(), () -> {}));
         server.promote();
         promotion.await("replay", server.ready());
         // A standby takes a record that it cannot read for the end of the WAL.

@@ -645,7 +645,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case RESPAWN_POOLS -> perform(database, pools.onRespawnDue(database));
             case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
             case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
-                runNow(() -> historyEvents.onElapsed(database, timer));
+                perform(database, historyEvents.onElapsed(database, timer));
             case TELL_WAKE -> runNow(() -> projection.publish(database));
             case PROJECT -> runNow(() -> projection.project(database));
         };

@@ -266,7 +266,7 @@ sealed interface DatabaseState extends LifecycleMessage {
         }
 
         private Existing restoreFailed(String reason) {
-            return with(timelines().restoring(Optional.empty())).with(draft -> draft.lastError = Optional.of(reason));
+            return with(timelines().restoreFailed()).with(draft -> draft.lastError = Optional.of(reason));
         }
 
         private Existing replaced(TimelineReplaced event) {
@@ -426,7 +426,7 @@ sealed interface DatabaseState extends LifecycleMessage {
             case GenerationEnded e -> database.ended(e);
             case TimelineMeasured e -> database.measured(e.measures(), e.lastUsed());
             case TimelineBegun e -> database.begun(e);
-            case RestoreStarted e -> database.with(database.timelines().restoring(Optional.of(e)));
+            case RestoreStarted e -> database.with(database.timelines().restoring(e));
             case RestoreFailed e -> database.restoreFailed(e.reason());
             case TimelineReplaced e -> database.replaced(e);
             case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));

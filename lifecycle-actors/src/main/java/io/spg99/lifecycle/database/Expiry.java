@@ -4,9 +4,9 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -70,7 +70,7 @@ final class Expiry {
         Optional<Instant> trim =
                 plan.trimDueAt().filter(due -> may && !trimming).map(due -> later(due, trimPause));
         if (former.filter(due -> !due.isAfter(now)).isPresent()) {
-            deleteFormer(plan.oldest());
+            deleteFormer(plan);
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
             trim(plan, now);
         }
@@ -123,11 +123,16 @@ final class Expiry {
         return projection.onMeasured(database);
     }
 
-    private void deleteFormer(Base former) {
+    /** No Safekeeper has had the timeline of a failed restore. */
+    private void deleteFormer(HistoryPlan plan) {
         deletingFormer = true;
+        Optional<TimelineId> abandoned = plan.abandoned();
+        TimelineId timeline = abandoned.orElseGet(() -> plan.oldest().timeline().timeline());
         actor.pipe(
-                () -> disposal.delete(former),
-                outcome -> new HistoryEvent.FormerDeleted(former.timeline().timeline(), outcome));
+                () -> abandoned.isPresent()
+                        ? actor.services().timelines().delete(timeline)
+                        : disposal.delete(plan.oldest()),
+                outcome -> new HistoryEvent.FormerDeleted(timeline, outcome));
     }
 
     Step.Go onFormerDeleted(Existing database, HistoryEvent.FormerDeleted deleted) {
@@ -145,7 +150,7 @@ final class Expiry {
         return database.lifecycle() == Lifecycle.CREATING
                 ? Step.NOTHING
                 : Step.go(
-                        "a former timeline has expired",
+                        "a former timeline was deleted",
                         state -> {},
                         new FormerTimelineDeleted(deleted.timeline().value(), actor.now()));
     }

@@ -26,9 +26,6 @@ sealed interface HistoryEvent {
 
     record SealEnded(TimelineId timeline, Outcome<HistoryAnswer.OfSeal> outcome) implements HistoryEvent {}
 
-    /** The timeline of a failed restore was deleted. */
-    record Discarded(TimelineId timeline, Outcome<Done> outcome) implements HistoryEvent {}
-
     record Collected(
             TimelineId timeline, Instant keptFrom, Duration retention, Lsn snapshotEnd, Outcome<Retained> outcome)
             implements HistoryEvent {}

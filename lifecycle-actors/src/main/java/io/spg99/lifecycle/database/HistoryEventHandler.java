@@ -43,8 +43,7 @@ final class HistoryEventHandler {
             case HistoryEvent.Proceed proceed -> proceed(database);
             case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
-            case HistoryEvent.SealEnded ended -> Step.act(() -> restoration.onSealEnded(database, ended));
-            case HistoryEvent.Discarded discarded -> restoration.onDiscarded(discarded);
+            case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
         };
@@ -73,17 +72,19 @@ final class HistoryEventHandler {
         return database.lifecycle() != Lifecycle.CREATING && !Restoration.needsRecovery(database, actor.services());
     }
 
-    void onElapsed(Existing database, Timer timer) {
-        if (database.lifecycle() != Lifecycle.DELETING) {
-            switch (timer) {
-                case ARCHIVE -> archiving.upload();
-                case FIND_END -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database));
-                case RESTORE_DEADLINE -> restoration.onDeadline(database);
-                case RESTORE_ANSWER -> restoration.answer(database);
-                default -> {} // The other timers only end a wait.
-            }
-        }
+    Step.Go onElapsed(Existing database, Timer timer) {
         proceedLater();
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.NOTHING;
+        }
+        return switch (timer) {
+            case ARCHIVE -> Step.act(archiving::upload);
+            case FIND_END ->
+                Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
+            case RESTORE_DEADLINE -> restoration.onDeadline(database);
+            case RESTORE_ANSWER -> Step.act(() -> restoration.answer(database));
+            default -> Step.NOTHING; // The other timers only end a wait.
+        };
     }
 
     /** The next incarnation of the actor continues a restore. */

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -39,8 +40,15 @@ record HistoryPlan(Existing database, Measures known) {
         return database.timelines().former().stream().findFirst();
     }
 
-    /** Returns when the oldest former timeline is to be deleted. */
+    Optional<TimelineId> abandoned() {
+        return database.timelines().abandoned().stream().findFirst().map(TimelineId::new);
+    }
+
+    /** Returns when the timeline of a failed restore, or else the oldest former timeline, is to be deleted. */
     Optional<Instant> formerDueAt() {
+        if (abandoned().isPresent()) {
+            return Optional.of(database.createdAt());
+        }
         return oldestFormer().map(former -> former.until().plus(Collections.max(List.of(retention(), UNDO_TIME))));
     }
 

@@ -160,6 +160,7 @@ final class Removal {
         TimelineId current = database.spec().timeline();
         Set<TimelineId> all = new LinkedHashSet<>();
         database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
+        database.timelines().abandoned().forEach(id -> all.add(new TimelineId(id)));
         if (database.timelines().recovery() < actor.services().recovery()) {
             all.add(SealPlans.afterRecovery(current, actor.services().recovery()));
         }

@@ -61,9 +61,6 @@ final class Restoration {
     /** @param frozen the pools were told to hold new transactions back */
     private record Switching(Sealed sealed, boolean frozen) implements Stage {}
 
-    /** The restore has failed, and its timeline is being deleted. */
-    private record Discarding(String reason, boolean asked) implements Stage {}
-
     private final DatabaseContext actor;
     private final PoolsChild pools;
     private final QuorumChild quorum;
@@ -176,8 +173,6 @@ final class Restoration {
                 paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(this::seal));
             case Sealing sealing -> Step.NOTHING;
             case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
-            case Discarding discarding ->
-                paused || discarding.asked() ? Step.NOTHING : Step.act(() -> discard(database, discarding));
         };
     }
 
@@ -199,32 +194,31 @@ final class Restoration {
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
-    void onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
+    Step.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
         if (!stage.equals(new Sealing(ended.timeline()))) {
-            return;
+            return actor.ignoreStale(ended);
         }
-        switch (ended.outcome()) {
+        return switch (ended.outcome()) {
             case Outcome.Failed<HistoryAnswer.OfSeal> failed -> onSealFailed(database, failed.reason(), false);
-            case Outcome.Ok<HistoryAnswer.OfSeal> ok -> {
+            case Outcome.Ok<HistoryAnswer.OfSeal> ok ->
                 switch (ok.value()) {
                     case HistoryAnswer.SealRefused refused -> onSealFailed(database, refused.reason(), true);
-                    case HistoryAnswer.SealMade made -> {
-                        stage = new Switching(made.sealed(), false);
-                        actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
-                    }
-                }
-            }
-        }
+                    case HistoryAnswer.SealMade made ->
+                        Step.act(() -> {
+                            stage = new Switching(made.sealed(), false);
+                            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+                        });
+                };
+        };
     }
 
     /** A recovery never gives up, because the database has nothing else. */
-    private void onSealFailed(Existing database, String reason, boolean refused) {
+    private Step.Go onSealFailed(Existing database, String reason, boolean refused) {
         failures++;
         actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
         boolean recovery = needsRecovery(database, actor.services());
         if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
-            stage = new Discarding(reason, false);
-            return;
+            return fail(reason);
         }
         stage = new Idle();
         status.setRestoreTrouble(
@@ -232,10 +226,9 @@ final class Restoration {
         if (refused) {
             pools.refuseUnrecoverable(database);
         }
-        actor.timers()
-                .start(
-                        Timer.RESTORE_PAUSE,
-                        refused ? actor.timings().errorPause() : actor.timings().backOff(failures));
+        Duration pause =
+                refused ? actor.timings().errorPause() : actor.timings().backOff(failures);
+        return Step.act(() -> actor.timers().start(Timer.RESTORE_PAUSE, pause));
     }
 
     // ---- the switch ---------------------------------------------------------------------------------------------
@@ -324,40 +317,26 @@ final class Restoration {
 
     // ---- a restore that fails -----------------------------------------------------------------------------------
 
-    void onDeadline(Existing database) {
+    Step.Go onDeadline(Existing database) {
         if (!(stage instanceof Switching) || needsRecovery(database, actor.services())) {
-            return;
+            return actor.ignoreStale(Timer.RESTORE_DEADLINE);
         }
-        stage = new Discarding(
-                "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: "
-                        + archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer"),
-                false);
-        if (database.isAsleep()) {
-            stopping.onStopped();
-        }
+        String cause = archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer");
+        return fail("the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause)
+                .andThen(state -> {
+                    if (state.isAsleep()) {
+                        stopping.onStopped();
+                    }
+                });
     }
 
-    private void discard(Existing database, Discarding discarding) {
-        TimelineId timeline =
-                new TimelineId(database.timelines().restoring().orElseThrow().timelineId());
-        stage = new Discarding(discarding.reason(), true);
-        actor.pipe(
-                () -> actor.services().timelines().delete(timeline),
-                outcome -> new HistoryEvent.Discarded(timeline, outcome));
-    }
-
-    Step.Go onDiscarded(HistoryEvent.Discarded discarded) {
-        if (!(stage instanceof Discarding discarding) || !discarding.asked()) {
-            return actor.ignoreStale(discarded);
-        }
-        String reason = "the restore has failed, and the database is unchanged: " + discarding.reason();
-        if (discarded.outcome() instanceof Outcome.Failed<?>) {
-            stage = new Discarding(discarding.reason(), false);
-            status.setRestoreTrouble(Optional.of(reason));
-            return Step.act(() ->
-                    actor.timers().start(Timer.RESTORE_PAUSE, actor.timings().backOff(++failures)));
-        }
+    /**
+     * {@link Expiry} deletes the new timeline, and only after this event. Another incarnation of the actor may have
+     * completed the restore meanwhile, and the journal then refuses the event.
+     */
+    private Step.Go fail(String cause) {
         end();
+        String reason = "the restore has failed, and the database is unchanged: " + cause;
         return Step.go(
                 reason, state -> answer(new DatabaseReply.Conflict(reason)), new RestoreFailed(reason, actor.now()));
     }

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param replacedAt when the current timeline replaced the one before it
  * @param branchedAt of a branch: the parent's moment at which it was made or last reset, if its time is known
  * @param former those that restores have left and that are still in the history, oldest first
+ * @param abandoned the ids of the timelines of failed restores, until their objects are deleted
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 record Timelines(
@@ -29,7 +30,8 @@ record Timelines(
         Optional<Instant> branchedAt,
         Optional<Lsn> branchedLsn,
         Optional<RestoreStarted> restoring,
-        List<Former> former) {
+        List<Former> former,
+        List<String> abandoned) {
 
     static final Timelines INITIAL = new Timelines(
             TimelineBase.CREATION + 1,
@@ -38,6 +40,7 @@ record Timelines(
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
+            List.of(),
             List.of());
 
     /** A timeline that was the database's from {@code since} until {@code replacement} happened. */
@@ -45,14 +48,30 @@ record Timelines(
 
     Timelines {
         former = List.copyOf(former);
+        abandoned = List.copyOf(abandoned);
     }
 
     Timelines begun(int number, Optional<Instant> at, Optional<Lsn> lsn) {
-        return new Timelines(firstGeneration, number, replacedAt, at, lsn, restoring, former);
+        return new Timelines(firstGeneration, number, replacedAt, at, lsn, restoring, former, abandoned);
     }
 
-    Timelines restoring(Optional<RestoreStarted> restore) {
-        return new Timelines(firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, restore, former);
+    Timelines restoring(RestoreStarted restore) {
+        return new Timelines(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                Optional.of(restore),
+                former,
+                abandoned);
+    }
+
+    Timelines restoreFailed() {
+        List<String> all = Stream.concat(abandoned.stream(), restoring.stream().map(RestoreStarted::timelineId))
+                .toList();
+        return new Timelines(
+                firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, Optional.empty(), former, all);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -64,13 +83,22 @@ record Timelines(
                 fromParent ? event.replacement().toTime() : branchedAt,
                 fromParent ? Optional.of(event.replacement().toLsn()) : branchedLsn,
                 Optional.empty(),
-                Stream.concat(former.stream(), Stream.of(left)).toList());
+                Stream.concat(former.stream(), Stream.of(left)).toList(),
+                abandoned);
     }
 
     Timelines without(String timelineId) {
         List<Former> rest = former.stream()
                 .filter(one -> !one.base().timelineId().equals(timelineId))
                 .toList();
-        return new Timelines(firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, restoring, rest);
+        return new Timelines(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                restoring,
+                rest,
+                abandoned.stream().filter(id -> !id.equals(timelineId)).toList());
     }
 }

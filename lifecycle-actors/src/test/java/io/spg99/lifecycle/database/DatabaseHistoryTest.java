@@ -224,8 +224,26 @@ class DatabaseHistoryTest {
                 .expectMessageClass(DatabaseReply.Conflict.class)
                 .message()
                 .endsWith("the moment is gone"));
+        world.expectWritten(DatabaseEvent.FormerTimelineDeleted.class);
         assertEquals(1, world.store.deleted.get());
         world.generation.expectNoMessage(Duration.ofMillis(20));
+    }
+
+    /** The journal refuses the event of an actor whose successor has completed the restore. */
+    @Test
+    void givenAnActorThatCannotPersist_whenItsRestoreFails_thenItDeletesNothing() {
+        World world = running();
+        restore(world);
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal = histories.nextSeal();
+        world.journal.failNextPersisted("Database|" + world.id);
+
+        seal.answer().complete(new HistoryAnswer.SealRefused("the moment is gone"));
+
+        Awaitility.await("the actor's restart").until(() -> {
+            world.timePasses(Duration.ofSeconds(1));
+            return wrote(world, DatabaseEvent.GenerationEnded.class);
+        });
+        assertEquals(0, world.store.deleted.get());
     }
 
     @Test

@@ -8,10 +8,15 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -20,6 +25,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
@@ -42,13 +48,30 @@ class GoldenEventsTest {
     Stream<DynamicTest> whatTheFirstVersionWroteIsRead() {
         Existing state = (Existing) LifecycleTest.in(Lifecycle.READY);
         return Stream.concat(Samples.EVENTS.stream(), Stream.of(state))
-                .map(value -> DynamicTest.dynamicTest(value.getClass().getSimpleName(), () -> check(value)));
+                .map(value -> DynamicTest.dynamicTest(value.getClass().getSimpleName(), () -> check(value, "")));
     }
 
-    private static void check(Object value) throws Exception {
+    @Test
+    void theStateOfARestoredDatabaseIsRead() throws Exception {
+        DatabaseState state = LifecycleTest.in(Lifecycle.STOPPED);
+        for (Class<?> kind : List.of(
+                RestoreStarted.class,
+                TimelineReplaced.class,
+                TimelineCreated.class,
+                RestoreStarted.class,
+                RestoreFailed.class,
+                RestoreStarted.class)) {
+            state = DatabaseState.transition(
+                    state,
+                    Samples.EVENTS.stream().filter(kind::isInstance).findFirst().orElseThrow());
+        }
+        check(state, ".restored");
+    }
+
+    private static void check(Object value, String variant) throws Exception {
         SerializerWithStringManifest serializer = (SerializerWithStringManifest) SERIALIZATION.findSerializerFor(value);
         String manifest = serializer.manifest(value);
-        Path file = GOLDEN.resolve(manifest + ".cbor");
+        Path file = GOLDEN.resolve(manifest + variant + ".cbor");
         if (Boolean.getBoolean("spg99.write") && !Files.exists(file)) {
             Files.createDirectories(GOLDEN);
             Files.write(file, serializer.toBinary(value));

@@ -174,7 +174,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     /** The writer goes on serving while {@code timelineId} is sealed. */
     record RestoreStarted(String timelineId, Copy from, Instant at) implements DatabaseEvent {}
 
-    /** The database keeps its timeline, and nothing is left of the new one. */
+    /** The database keeps its timeline. The new one is deleted afterwards. */
     record RestoreFailed(String reason, Instant at) implements DatabaseEvent {}
 
     /**
@@ -196,7 +196,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
             Instant at)
             implements DatabaseEvent {}
 
-    /** A former timeline has left the retention window. */
+    /** A former timeline that had left the retention window, or the timeline of a failed restore, is gone. */
     record FormerTimelineDeleted(String timelineId, Instant at) implements DatabaseEvent {}
 
     record DeletionStarted(Instant at) implements DatabaseEvent {}

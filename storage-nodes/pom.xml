@@ -79,6 +79,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Annotations in PgJDBC's class files: the compiler warns where it cannot find them. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>

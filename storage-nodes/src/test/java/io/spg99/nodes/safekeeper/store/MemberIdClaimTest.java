@@ -124,7 +124,7 @@ class MemberIdClaimTest {
         Store beside = new Store(SK1, "beside", false);
         talkOn(first, second, third, beside);
 
-        assertTrue(beside.waits().contains("stop it before starting its replacement"), beside.waits());
+        assertTrue(beside.waits().contains("stop the other one if this one replaces it"), beside.waits());
         assertEquals(new Standing.Seated(SK1), first.look());
     }
 

@@ -74,6 +74,7 @@ class ClientIT {
             "key create T --tenant T O",
             "key list O",
             "key revoke KEY --yes O",
+            "key recover T O",
             "token create --roles gateway O",
             "apply -f wanted.yaml O",
             "login URL --key-file key --name T O",

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -14,8 +15,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import org.apache.pekko.Done;
 
 /**
  * Has a database's WAL copied to object storage: every few seconds while a writer runs, completely once it has ended,
@@ -63,6 +67,8 @@ final class Archiving {
 
     private Optional<Upload> next = Optional.empty();
     private Optional<Upload> running = Optional.empty();
+
+    private CompletionStage<?> lastRequest = CompletableFuture.completedStage(true);
 
     /** Uploads that have failed in a row, and why the last one did. */
     private int failures;
@@ -283,9 +289,10 @@ final class Archiving {
         next = Optional.empty();
         actor.timers().cancel(Timer.ARCHIVE);
         QuorumEvent.Advanced wal = upload.wal();
-        actor.pipe(
-                () -> actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources()),
-                outcome -> new HistoryEvent.Archived(upload, outcome));
+        CompletionStage<HistoryAnswer.Archived> request =
+                actor.histories().archive(upload.base(), wal.history(), wal.end(), wal.sources());
+        lastRequest = request;
+        actor.pipe(() -> request, outcome -> new HistoryEvent.Archived(upload, outcome));
     }
 
     Step.Go onArchived(Existing database, HistoryEvent.Archived archived) {
@@ -327,6 +334,11 @@ final class Archiving {
         next = Optional.of(upload);
         later.ifPresent(this::offer);
         actor.timers().start(Timer.ARCHIVE, actor.timings().backOff(failures));
+    }
+
+    /** Completes when the last upload has ended, however it has. Until then it may still store an object. */
+    CompletionStage<Done> uploadEnded() {
+        return lastRequest.handle((answer, failure) -> Done.getInstance());
     }
 
     /** Forgets the timeline, which was replaced or is being deleted. Callers go on waiting. */

@@ -325,10 +325,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
         creation = new Creation(actor, requests, quorum, status, stopping, demand);
+        Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);
         removal = new Removal(
-                actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation, disposal);
-        Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
+                actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation, disposal, archiving);
         restoration = new Restoration(
                 actor, pools, quorum, storage, boot, status, stopping, creation, archiving, disposal, meter);
         questions = new HistoryQuestions(actor, storage, archiving);

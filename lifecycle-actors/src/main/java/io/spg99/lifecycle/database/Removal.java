@@ -11,7 +11,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -41,6 +40,7 @@ final class Removal {
     private final DatabaseStatus status;
     private final Creation creation;
     private final TimelineDisposal disposal;
+    private final Archiving archiving;
 
     private Part part = Part.FORMER_TIMELINES;
 
@@ -58,7 +58,8 @@ final class Removal {
             Boot boot,
             DatabaseStatus status,
             Creation creation,
-            TimelineDisposal disposal) {
+            TimelineDisposal disposal,
+            Archiving archiving) {
         this.actor = actor;
         this.requests = requests;
         this.computes = computes;
@@ -70,6 +71,7 @@ final class Removal {
         this.status = status;
         this.creation = creation;
         this.disposal = disposal;
+        this.archiving = archiving;
     }
 
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
@@ -166,7 +168,7 @@ final class Removal {
         }
         all.add(current);
         TimelineStore timelines = actor.services().timelines();
-        CompletionStage<Done> deleted = CompletableFuture.completedStage(Done.getInstance());
+        CompletionStage<Done> deleted = archiving.uploadEnded();
         for (TimelineId timeline : all) {
             deleted = deleted.thenCompose(done -> timelines.delete(timeline));
         }

@@ -369,7 +369,9 @@ class ProgramKilledIT {
                 String name = place + "/" + root.relativize(path);
                 if (name.contains("/" + own)
                         || name.startsWith("postgres/run/" + SystemDatabase.ID)
-                        || name.equals("objects/timelines")) {
+                        || name.equals("objects/timelines")
+                        // The marker of a deletion stays for an hour, so that a sweep removes what is written late.
+                        || name.startsWith("objects/deleted")) {
                     continue;
                 }
                 if (!name.matches(".*/(spare|files/|[.]tls/|[.]spare|[.]readthrough).*")) {

@@ -96,7 +96,9 @@ class HistoryIT {
 
     private static void crash(TestDatabase database) throws IOException {
         long generation = database.generation();
-        ProcessSignal.KILL.send(database.postmaster());
+        // After a handoff, the previous generation's postmaster may still be there.
+        Path pidFile = database.agent().directory().resolve("postmaster.pid");
+        ProcessSignal.KILL.send(Long.parseLong(Files.readAllLines(pidFile).getFirst()));
         database.awaitReadyAfter(generation);
     }
 

@@ -62,6 +62,7 @@ public final class Node {
     private final NodeJournal journal;
     private final StorageDiscovery discovery;
     private final NodeHealth health;
+    private final Drain drain = new Drain();
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;

@@ -17,6 +17,10 @@
       <artifactId>pg-wire</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>postgres-runtime</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-typed_${scala.binary}</artifactId>
     </dependency>

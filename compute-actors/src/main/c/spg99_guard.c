@@ -19,6 +19,8 @@
  * And it spares the first connection of such a server the making of PostgreSQL's relation cache files, where those are known that
  * the last server left when it had shut down at this end of the WAL: PostgreSQL removes them at every start.
  *
+ * It refuses a client whose certificate is in the file "revoked" beside ssl_ca_file (see RevokedSerials.java).
+ *
  * _PG_init checks what it can of the declarations in spg99_postgres.h before it touches anything. If the library
  * refuses to load, the server does not start.
  */
@@ -26,6 +28,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -68,6 +71,7 @@ static const struct config_enum_entry guarded_options[] = {
 static emit_log_hook_type next_emit_log_hook;
 static ClientAuthentication_hook_type next_authentication_hook;
 static shmem_startup_hook_type next_shmem_startup_hook;
+static char revoked_file[PATH_MAX]; /* empty if the server has no CA */
 static char *shared_control; /* in shared memory; set if this server is to be held */
 static bool hold_postmaster = false;
 static bool hold_startup = false;
@@ -186,6 +190,56 @@ guard_emit_log(ErrorData *edata)
         next_emit_log_hook(edata);
 }
 
+/* Reads the list at each login, so a revocation needs no reload. A list that cannot be read admits nobody. */
+static bool
+is_revoked(const char *serial)
+{
+    char line[128];
+    bool found = false;
+    FILE *list = fopen(revoked_file, "re");
+
+    if (list == NULL && errno == ENOENT)
+        return false;
+    if (list == NULL)
+        refuse("the list of revoked certificates cannot be opened");
+    while (!found && fgets(line, sizeof(line), list) != NULL)
+    {
+        line[strcspn(line, "\n")] = '\0';
+        found = strcmp(line, serial) == 0;
+    }
+    if (ferror(list))
+        refuse("the list of revoked certificates cannot be read");
+    fclose(list);
+    return found;
+}
+
+static void
+refuse_revoked(Port *port)
+{
+    char serial[64]; /* decimal; empty if the client has no certificate */
+
+    if (revoked_file[0] == '\0')
+        return;
+    be_tls_get_peer_serial(port, serial, sizeof(serial));
+    if (serial[0] != '\0' && is_revoked(serial) && errstart_cold(FATAL, NULL))
+    {
+        errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION);
+        errmsg_internal("the client's certificate belongs to a node that was removed: serial=%s", serial);
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+}
+
+static void
+find_revoked_file(void)
+{
+    const char *ca = GetConfigOption("ssl_ca_file", false, false);
+    const char *slash = strrchr(ca, '/');
+
+    if (slash != NULL &&
+        snprintf(revoked_file, sizeof(revoked_file), "%.*s/revoked", (int) (slash - ca), ca) >= PATH_MAX)
+        refuse("the path in ssl_ca_file is too long");
+}
+
 /* Runs in every client backend before it is let in. */
 static void
 guard_authentication(Port *port, int status)
@@ -195,6 +249,7 @@ guard_authentication(Port *port, int status)
         _exit(2); /* it died before the line above */
     /* Only the postmaster is to take it for off. */
     autovacuum_start_daemon |= autovacuum_put_off;
+    refuse_revoked(port);
     if (next_authentication_hook)
         next_authentication_hook(port, status);
 }
@@ -361,6 +416,7 @@ _PG_init(void)
     option->options = guarded_options;
     next_emit_log_hook = emit_log_hook;
     emit_log_hook = guard_emit_log;
+    find_revoked_file();
     next_authentication_hook = ClientAuthentication_hook;
     ClientAuthentication_hook = guard_authentication;
     hold = GetConfigOption("spg99.hold_recovery", true, false);

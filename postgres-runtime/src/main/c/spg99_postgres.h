@@ -106,6 +106,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 
 #define ERRCODE_CONNECTION_EXCEPTION 512            /* 08000 */
 #define ERRCODE_READ_ONLY_SQL_TRANSACTION 100663618 /* 25006 */
+#define ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION 514 /* 28000 */
 #define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
@@ -1011,6 +1012,7 @@ extern ClientAuthentication_hook_type ClientAuthentication_hook;
 extern Port *MyProcPort;
 extern const PQcommMethods *PqCommMethods;
 extern ssize_t pq_buffer_remaining_data(void);
+extern void be_tls_get_peer_serial(Port *port, char *serial, size_t size);
 
 /*** storage/proc.h, storage/procarray.h, storage/latch.h, postmaster/autovacuum.h ***/
 

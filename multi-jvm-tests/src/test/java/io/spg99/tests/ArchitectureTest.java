@@ -72,7 +72,7 @@ class ArchitectureTest {
                     "gateway-actors",
                     "gateway gateway.cancel gateway.console gateway.lease gateway.login gateway.pool gateway.server"
                             + " gateway.session",
-                    "pg-wire"),
+                    "postgres-runtime pg-wire"),
             new MavenModule(
                     "lifecycle-actors",
                     "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics",

@@ -1,10 +1,13 @@
 package io.spg99.testing;
 
+import io.spg99.storage.tls.IdentityKeys;
+import io.spg99.storage.tls.RevokedSerials;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -13,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -79,6 +83,27 @@ public final class TestCa {
                 type,
                 new GeneralName(GeneralName.dNSName, "localhost"),
                 new GeneralName(GeneralName.iPAddress, "127.0.0.1"));
+    }
+
+    /** Copies an identity and its CA into a directory, over the files of the same names. */
+    public static TlsIdentity copy(TlsIdentity from, Path directory) throws IOException {
+        Files.createDirectories(directory);
+        return new TlsIdentity(
+                copy(from.certificate(), directory),
+                copy(from.key(), directory),
+                copy(from.keyDer(), directory),
+                copy(from.ca(), directory));
+    }
+
+    private static Path copy(Path file, Path directory) throws IOException {
+        return Files.copy(file, directory.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    /** Makes {@code verifier} refuse the certificate of {@code removed}, and no other. */
+    public static void revoke(TlsIdentity removed, TlsIdentity verifier) throws IOException, GeneralSecurityException {
+        BigInteger serial =
+                IdentityKeys.certificates(removed.certificate()).getFirst().getSerialNumber();
+        Files.writeString(RevokedSerials.beside(verifier.ca()), new RevokedSerials(Set.of(serial)).text());
     }
 
     private TlsIdentity issue(String commonName, KeyType type, GeneralName... hosts) throws IOException {

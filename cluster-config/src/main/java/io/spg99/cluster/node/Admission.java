@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.lifecycle.http.NodeAdmission;
+import io.spg99.storage.tls.FollowedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ final class Admission implements NodeAdmission {
     private final int recovery;
     private final Supplier<List<String>> urls;
     private final Executor blocking;
+    private final FollowedFiles<String> cas;
 
     Admission(
             PlatformPki authority,
@@ -44,6 +46,8 @@ final class Admission implements NodeAdmission {
         this.recovery = recovery;
         this.urls = urls;
         this.blocking = blocking;
+        this.cas = new FollowedFiles<>(
+                List.of(authority.caCertificate()), replacing -> Files.readString(authority.caCertificate()));
     }
 
     @Override
@@ -59,6 +63,15 @@ final class Admission implements NodeAdmission {
     @Override
     public String fingerprint() {
         return authority.fingerprint();
+    }
+
+    @Override
+    public Optional<String> trustedCas() {
+        try {
+            return Optional.of(cas.get());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

@@ -26,7 +26,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  */
 final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Message> {
 
-    private static final Duration LOOK_EVERY = Duration.ofHours(6);
+    static final Duration LOOK_EVERY = Duration.ofHours(6);
 
     /** A control node that has not heard yet that this one is a member gives no answer: it is asked again then. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);

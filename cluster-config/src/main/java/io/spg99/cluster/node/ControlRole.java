@@ -14,7 +14,6 @@ import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.metrics.Meter;
-import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -186,7 +185,7 @@ final class ControlRole {
         TlsIdentity generated = node.pki().gatewayServer(settings.externalHosts());
         Optional<OperatorCertificate> operators = OperatorCertificate.of(node.config());
         if (operators.isEmpty()) {
-            return IdentitySocketFactory.context(generated);
+            return new ApiCertificates(generated).context();
         }
         ApiCertificates certificates =
                 new ApiCertificates(generated, operators.get().refresh());

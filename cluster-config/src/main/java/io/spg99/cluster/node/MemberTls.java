@@ -4,7 +4,6 @@ import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.security.Principal;
 import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -60,13 +59,10 @@ final class MemberTls implements SSLEngineProvider {
         return onlyMembers(session);
     }
 
-    /** The authority has signed certificates for other purposes, too: whoever holds one of those is no member. */
     private static Option<Throwable> onlyMembers(SSLSession session) {
         try {
-            Principal peer = session.getPeerPrincipal();
-            return peer.getName().equals("CN=" + TlsIdentity.MEMBER)
-                    ? Option.empty()
-                    : Option.apply(new IOException("not a member's certificate: " + peer.getName()));
+            TlsIdentity.requireMember(session);
+            return Option.empty();
         } catch (IOException e) {
             return Option.apply(e);
         }

@@ -156,6 +156,7 @@ public final class Node {
         if (tls) {
             startCertificateRenewal();
         }
+        context.pki().authority().ifPresent(ca -> OwnRenewal.schedule(context, ca));
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
         }

@@ -1,15 +1,20 @@
 package io.spg99.cluster.pki;
 
+import io.spg99.storage.tls.LoadedIdentity;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -19,24 +24,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the API's certificate for each handshake. A client that names the platform's CA in the TLS extension
- * {@code certificate_authorities} gets the generated certificate. Every other client gets the operator's.
+ * {@code certificate_authorities} gets the generated certificate. Every other client gets the operator's, if there is one.
  */
 public final class ApiCertificates extends X509ExtendedKeyManager {
 
-    private static final String GENERATED = "generated";
+    /** A handshake asks for the key and the chain separately, so a replaced pair must stay for a moment. */
+    private static final int KEPT_PAIRS = 4;
 
-    private final Principal platformCa;
+    private final TlsIdentity generated;
 
-    /** A handshake asks for the key and the chain separately, so a replaced pair stays until the next replacement. */
-    private record Pairs(int version, PrivateKeyEntry current, PrivateKeyEntry previous) {}
+    /** The pairs that were chosen last, by alias; the newest comes last. */
+    private final SequencedMap<String, PrivateKeyEntry> chosen = new LinkedHashMap<>();
 
-    private final PrivateKeyEntry generated;
-    private volatile Pairs own;
+    private volatile Optional<PrivateKeyEntry> operators = Optional.empty();
+
+    /** Shows the generated certificate to every client, until {@link #use} is called. */
+    public ApiCertificates(TlsIdentity identity) throws IOException {
+        generated = identity;
+        remember(LoadedIdentity.current(identity).own());
+    }
 
     public ApiCertificates(TlsIdentity identity, PrivateKeyEntry operators) throws IOException {
-        generated = PemPair.parse(Files.readString(identity.certificate()), Files.readString(identity.key()));
-        platformCa = ((X509Certificate) generated.getCertificate()).getIssuerX500Principal();
-        own = new Pairs(0, operators, operators);
+        this(identity);
+        use(operators);
     }
 
     public SSLContext context() throws IOException {
@@ -50,27 +60,40 @@ public final class ApiCertificates extends X509ExtendedKeyManager {
     }
 
     /** New handshakes use this pair. Open connections are not affected. */
-    public synchronized void use(PrivateKeyEntry operators) {
-        Pairs before = own;
-        if (!operators.equals(before.current())) {
-            own = new Pairs(before.version() + 1, operators, before.current());
-        }
+    public void use(PrivateKeyEntry operators) {
+        this.operators = Optional.of(operators);
     }
 
-    private PrivateKeyEntry pair(String alias) {
-        if (alias.equals(GENERATED)) {
-            return generated;
+    private synchronized String remember(PrivateKeyEntry pair) {
+        String alias = Integer.toString(System.identityHashCode(pair));
+        chosen.putLast(alias, pair);
+        if (chosen.size() > KEPT_PAIRS) {
+            chosen.pollFirstEntry();
         }
-        Pairs pairs = own;
-        return alias.equals(String.valueOf(pairs.version())) ? pairs.current() : pairs.previous();
+        return alias;
+    }
+
+    private synchronized PrivateKeyEntry pair(String alias) {
+        return Objects.requireNonNull(chosen.get(alias));
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-        String alias =
-                issuers != null && List.of(issuers).contains(platformCa) ? GENERATED : String.valueOf(own.version());
-        return pair(alias).getPrivateKey().getAlgorithm().equals(keyType) ? alias : null;
+        LoadedIdentity platform = platform();
+        boolean namesPlatform = issuers != null
+                && platform.trust().authorities().stream()
+                        .anyMatch(ca -> List.of(issuers).contains(ca.getSubjectX500Principal()));
+        PrivateKeyEntry pair = namesPlatform ? platform.own() : operators.orElse(platform.own());
+        return pair.getPrivateKey().getAlgorithm().equals(keyType) ? remember(pair) : null;
+    }
+
+    private LoadedIdentity platform() {
+        try {
+            return LoadedIdentity.current(generated);
+        } catch (IOException e) {
+            throw new UncheckedIOException("the constructor has loaded these files", e);
+        }
     }
 
     @Override

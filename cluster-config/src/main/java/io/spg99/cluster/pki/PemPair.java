@@ -1,18 +1,18 @@
 package io.spg99.cluster.pki;
 
+import io.spg99.storage.tls.IdentityKeys;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
@@ -25,7 +25,7 @@ import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 /** Reads a certificate chain and its key from PEM as common tools write it. No message quotes the key. */
 final class PemPair {
 
-    private static final Map<String, String> SIGNATURES = Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA");
+    private static final Set<String> KEY_TYPES = Set.of("RSA", "EC");
 
     private PemPair() {}
 
@@ -35,7 +35,7 @@ final class PemPair {
         PrivateKeyInfo info = key(key);
         X509Certificate own = chain.getFirst();
         String algorithm = own.getPublicKey().getAlgorithm();
-        if (!SIGNATURES.containsKey(algorithm)) {
+        if (!KEY_TYPES.contains(algorithm)) {
             throw new IOException("the certificate has a key of type " + algorithm + ": use an RSA or EC key");
         }
         PrivateKey matching = matching(info, own)
@@ -98,11 +98,7 @@ final class PemPair {
         try {
             PrivateKey key =
                     KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded()));
-            Signature signature = Signature.getInstance(SIGNATURES.get(algorithm));
-            signature.initSign(key);
-            byte[] signed = signature.sign();
-            signature.initVerify(certificate.getPublicKey());
-            return signature.verify(signed) ? Optional.of(key) : Optional.empty();
+            return Optional.of(key).filter(found -> IdentityKeys.isPair(found, certificate));
         } catch (GeneralSecurityException e) {
             return Optional.empty();
         }

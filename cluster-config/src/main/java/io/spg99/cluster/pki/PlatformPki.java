@@ -24,6 +24,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +47,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 
 /**
- * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed at a
- * start within {@value #RENEW_DAYS} days of their end. Keys are EC P-256 (a handshake costs a third less than with RSA),
+ * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed
+ * within {@value #RENEW_DAYS} days of their end. Keys are EC P-256 (a handshake costs a third less than with RSA),
  * mode 0600.
  */
 public final class PlatformPki implements Identities {
@@ -179,6 +180,24 @@ public final class PlatformPki implements Identities {
     @Override
     public TlsIdentity internal(String commonName) throws IOException {
         return identity(commonName, Subject.internal(commonName));
+    }
+
+    /**
+     * Renews those of the identities that exist here and are due. Blocks.
+     *
+     * @param hosts for the certificate that clients see
+     */
+    public void renewDue(Collection<String> names, List<String> hosts) throws IOException {
+        for (String name : names) {
+            if (!Files.exists(files(directory, name).certificate())) {
+                continue;
+            }
+            if (name.equals(GATEWAY_SERVER)) {
+                gatewayServer(hosts);
+            } else {
+                internal(name);
+            }
+        }
     }
 
     @Override

@@ -36,6 +36,7 @@ public class ComputeNode implements AutoCloseable {
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
 
+    private final TlsFiles tlsFiles;
     private final ServerLogs logs;
     private final PostgresLauncher launcher;
     private final StandbyLauncher standbyLauncher;
@@ -90,21 +91,23 @@ public class ComputeNode implements AutoCloseable {
                         statistics)
                 .flatMap(Optional::stream)
                 .toList();
-        ServerConfiguration configuration =
-                new ServerConfiguration(settings, user, preloaded, TlsFiles.copy(tls, runDirectory.tls(), user));
+        this.tlsFiles = new TlsFiles(tls, runDirectory.tls(), user);
+        ServerConfiguration configuration = new ServerConfiguration(settings, user, preloaded, tlsFiles);
 
         this.logs = new ServerLogs(runDirectory, binaries, clock);
-        this.launcher =
-                new PostgresLauncher(binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent());
+        this.launcher = new PostgresLauncher(
+                binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent(), tlsFiles);
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);
         this.provisioner = new ServerProvisioner(
                 runDirectory, images, configuration, launcher, logs, cleanup, blocking, settings.spareProfile());
+        tlsFiles.follow();
         if (guard.isEmpty()) {
             LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
-                    + " while it waits for the quorum becomes visible before it is durable;"
+                    + " while it waits for the quorum becomes visible before it is durable,"
+                    + " and PostgreSQL accepts revoked certificates;"
                     + " install a C compiler and build again");
         }
     }
@@ -153,6 +156,7 @@ public class ComputeNode implements AutoCloseable {
      */
     @Override
     public void close() {
+        tlsFiles.close();
         provisioner.close();
         cleanup.close();
     }

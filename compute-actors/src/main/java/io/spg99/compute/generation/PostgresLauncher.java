@@ -38,6 +38,7 @@ final class PostgresLauncher {
     private final ComputeSettings settings;
     private final Optional<Cgroups> limits;
     private final boolean guarded;
+    private final TlsFiles tls;
 
     PostgresLauncher(
             PostgresBinaries binaries,
@@ -47,7 +48,8 @@ final class PostgresLauncher {
             ServerLogs logs,
             ComputeSettings settings,
             Optional<Cgroups> limits,
-            boolean guarded) {
+            boolean guarded,
+            TlsFiles tls) {
         this.binaries = binaries;
         this.user = user;
         this.images = images;
@@ -56,6 +58,7 @@ final class PostgresLauncher {
         this.settings = settings;
         this.limits = limits;
         this.guarded = guarded;
+        this.tls = tls;
     }
 
     /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
@@ -95,13 +98,13 @@ final class PostgresLauncher {
     PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
             throws IOException {
         Path pgdata = run.pgdata(spec);
-        return PostgresProcess.start(
+        return tls.start(
                 new PostgresProcess.Launch(binaries, user, pgdata, images.environment(pgdata), parameters, false, log));
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
     PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return PostgresProcess.start(new PostgresProcess.Launch(
+        return tls.start(new PostgresProcess.Launch(
                 binaries, user, directory, images.environment(directory), Map.of(), true, log));
     }
 

@@ -8,6 +8,7 @@ import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -48,6 +49,8 @@ final class TestDatabase {
     WalHistory history;
     Lsn end;
     WalProvider wal;
+    TlsIdentity identity = platform.compute();
+    TlsIdentity safekeeperIdentity = platform.safekeeper();
     ComputeSettings settings = ComputeSettings.defaults();
     /** Version of the managed configuration that the next generation is told of. */
     int known;
@@ -176,7 +179,7 @@ final class TestDatabase {
                 platform.user(),
                 platform.images(),
                 run,
-                platform.compute(),
+                identity,
                 wal,
                 Executors.newVirtualThreadPerTaskExecutor(),
                 Clock.systemUTC(),
@@ -203,7 +206,7 @@ final class TestDatabase {
 
     void follow(int generation, WriterAddress writer) {
         for (TestSafekeeper safekeeper : safekeepers) {
-            safekeeper.follow(generation, writer, platform.safekeeper(), end);
+            safekeeper.follow(generation, writer, safekeeperIdentity, end);
         }
     }
 

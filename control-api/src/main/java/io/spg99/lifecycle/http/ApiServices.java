@@ -34,6 +34,11 @@ public record ApiServices(
         Optional<ApiMark> apiMark,
         Histories histories) {
 
+    /** {@link #gatewayCa}, or what has replaced it since the start. */
+    String currentCa() {
+        return admission.trustedCas().orElse(gatewayCa);
+    }
+
     /** Services that branch and restore only if {@code databases} also implements {@link Histories}. */
     public ApiServices(
             Catalog catalog,

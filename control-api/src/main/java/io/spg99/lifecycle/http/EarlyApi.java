@@ -33,7 +33,11 @@ public record EarlyApi(
 
     public CompletionStage<ApiPort> start(ActorSystem<?> system, ApiSettings settings) {
         List<Route> routes = Stream.of(
-                        new SystemRoutes(health, meters, ca).routes(),
+                        new SystemRoutes(
+                                        health,
+                                        meters,
+                                        () -> admission.trustedCas().orElse(ca))
+                                .routes(),
                         new NodeRoutes(tokens, admission, secrets, settings, nodes).routes())
                 .flatMap(List::stream)
                 .toList();

@@ -74,7 +74,7 @@ public final class HttpApi {
     static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql, Config config) {
         EventStreams streams = new EventStreams(services.catalog());
         return Stream.of(
-                        new SystemRoutes(services.health(), services.meters(), services.gatewayCa()).routes(),
+                        new SystemRoutes(services.health(), services.meters(), services::currentCa).routes(),
                         new EventRoutes(services, streams).routes(),
                         new ActivityRoutes(services).routes(),
                         new AccountRoutes(services).routes(),

@@ -18,6 +18,11 @@ public interface NodeAdmission {
     /** Of the authority's certificate: SHA-256 in hexadecimal digits. */
     String fingerprint();
 
+    /** The certificates of the CAs that the platform trusts now, in PEM; empty if they never change. */
+    default Optional<String> trustedCas() {
+        return Optional.empty();
+    }
+
     /** @return fails with {@link UnusableRequest} if a signing request is missing, too much or damaged */
     CompletionStage<Papers> admit(Applicant applicant);
 

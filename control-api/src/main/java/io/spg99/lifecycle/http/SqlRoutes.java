@@ -69,7 +69,7 @@ final class SqlRoutes {
         SqlSettings settings = SqlSettings.from(system.settings().config());
         return new SqlRoutes(
                 services,
-                new SqlRunner(system, settings, services.gatewayAddress(), services.gatewayCa()),
+                new SqlRunner(system, settings, services.gatewayAddress(), services::currentCa),
                 SystemMaterializer.get(system).materializer());
     }
 

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -21,10 +22,10 @@ final class SystemRoutes {
 
     private final Health health;
     private final PrometheusMeterRegistry meters;
-    private final String ca;
+    private final Supplier<String> ca;
     private final ByteString openApi = resource("openapi.json");
 
-    SystemRoutes(Health health, PrometheusMeterRegistry meters, String ca) {
+    SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
         this.health = health;
         this.meters = meters;
         this.ca = ca;
@@ -77,7 +78,7 @@ final class SystemRoutes {
 
     private CompletionStage<HttpResponse> ca(ApiRequest request) {
         return CompletableFuture.completedStage(HttpResponse.create()
-                .withEntity(ContentTypes.parse("application/x-pem-file"), ByteString.fromString(ca)));
+                .withEntity(ContentTypes.parse("application/x-pem-file"), ByteString.fromString(ca.get())));
     }
 
     private CompletionStage<HttpResponse> metrics(ApiRequest request) {

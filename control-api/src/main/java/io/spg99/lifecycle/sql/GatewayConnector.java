@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
@@ -57,17 +58,20 @@ final class GatewayConnector {
      * @param address {@code host:port}
      * @param ca      who vouches for the Gateway, in PEM
      */
-    GatewayConnector(ActorSystem<?> system, Supplier<String> address, String ca) {
+    GatewayConnector(ActorSystem<?> system, Supplier<String> address, Supplier<String> ca) {
         this.materializer = SystemMaterializer.get(system).materializer();
         this.tcp = Tcp.get(system);
         this.address = address;
         this.tls = new Supplier<>() {
             private Optional<SSLContext> made = Optional.empty();
+            private String madeFor = "";
 
             // One for all, so that sessions are resumed.
             @Override
             public synchronized SSLContext get() {
-                SSLContext context = made.orElseGet(() -> trusting(ca));
+                String now = ca.get();
+                SSLContext context = made.filter(known -> now.equals(madeFor)).orElseGet(() -> trusting(now));
+                madeFor = now;
                 made = Optional.of(context);
                 return context;
             }
@@ -78,10 +82,10 @@ final class GatewayConnector {
         try {
             KeyStore trusted = KeyStore.getInstance("PKCS12");
             trusted.load(null, null);
-            trusted.setCertificateEntry(
-                    "gateway",
-                    CertificateFactory.getInstance("X.509")
-                            .generateCertificate(new ByteArrayInputStream(ca.getBytes(StandardCharsets.US_ASCII))));
+            for (Certificate authority : CertificateFactory.getInstance("X.509")
+                    .generateCertificates(new ByteArrayInputStream(ca.getBytes(StandardCharsets.US_ASCII)))) {
+                trusted.setCertificateEntry("ca" + trusted.size(), authority);
+            }
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             trust.init(trusted);
             SSLContext context = SSLContext.getInstance("TLS");

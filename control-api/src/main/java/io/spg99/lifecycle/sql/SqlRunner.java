@@ -49,6 +49,11 @@ public final class SqlRunner {
      * @param ca      who vouches for it, in PEM
      */
     public SqlRunner(ActorSystem<?> system, SqlSettings settings, Supplier<String> address, String ca) {
+        this(system, settings, address, () -> ca);
+    }
+
+    /** @param ca is asked for each new connection */
+    public SqlRunner(ActorSystem<?> system, SqlSettings settings, Supplier<String> address, Supplier<String> ca) {
         this.system = system;
         this.materializer = SystemMaterializer.get(system).materializer();
         this.settings = settings;

@@ -6,7 +6,6 @@ import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
 import io.spg99.gateway.lease.LeaseSettings;
 import io.spg99.gateway.login.TenantDirectory;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -40,7 +39,6 @@ record ClusterLink(
             LeaseMetrics metrics,
             int cancelTag,
             CancelRelay.Sessions sessions,
-            Duration reloadInterval,
             CurrentTls tls) {
         return new ClusterLink(
                 system,
@@ -51,8 +49,8 @@ record ClusterLink(
                         CancelRelay.create(cancelTag, sessions), leases.gateway() + "-cancels", Props.empty()),
                 system.scheduler()
                         .scheduleWithFixedDelay(
-                                reloadInterval,
-                                reloadInterval,
+                                tls.interval(),
+                                tls.interval(),
                                 tls::check,
                                 system.dispatchers().lookup(DispatcherSelector.blocking())));
     }

@@ -1,10 +1,11 @@
 package io.spg99.gateway.server;
 
+import io.spg99.storage.tls.FollowedFiles;
+import io.spg99.storage.tls.RevokedSerials;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.KeyStore.PrivateKeyEntry;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -16,54 +17,62 @@ final class CurrentTls {
 
     private static final Logger LOG = LoggerFactory.getLogger(CurrentTls.class);
 
-    /** @param files the time and the size of each generated file */
-    private record Seen(List<String> files, Optional<PrivateKeyEntry> operators) {}
+    /** The platform's own files are checked at least this often, so that a revocation applies within seconds. */
+    private static final Duration GENERATED_INTERVAL = Duration.ofSeconds(1);
 
     private final GatewaySettings.TlsFiles files;
+    private final FollowedFiles<TlsContexts> generated;
     private volatile TlsContexts contexts;
-    /** What was last read, or could not be used. */
-    private volatile Seen seen;
 
-    private CurrentTls(GatewaySettings.TlsFiles files, TlsContexts contexts, Seen seen) {
+    /** The operator's pair as it was last read, and when. */
+    private Optional<PrivateKeyEntry> operators;
+
+    private long operatorsReadNanos = System.nanoTime();
+
+    private CurrentTls(GatewaySettings.TlsFiles files) throws IOException {
         this.files = files;
-        this.contexts = contexts;
-        this.seen = seen;
+        generated = new FollowedFiles<>(
+                List.of(
+                        files.serverCertificate(),
+                        files.serverKey(),
+                        files.clientCertificate(),
+                        files.clientKey(),
+                        files.backendCa(),
+                        RevokedSerials.beside(files.backendCa())),
+                replacing -> TlsContexts.load(files, replacing));
+        operators = files.operators().map(Supplier::get);
+        contexts = generated.get().withOperators(operators);
     }
 
     /** @throws IOException if one of the files cannot be read or does not hold what it should */
     static CurrentTls load(GatewaySettings.TlsFiles files) throws IOException {
-        Seen seen = look(files);
-        return new CurrentTls(files, TlsContexts.load(files, seen.operators()), seen);
+        return new CurrentTls(files);
     }
 
     TlsContexts get() {
         return contexts;
     }
 
-    /** Blocks; one call at a time. Files that do not fit each other, as in the middle of a change, are left for the next. */
-    void check() {
+    /** How often to call {@link #check}. */
+    Duration interval() {
+        return Collections.min(List.of(files.reloadInterval(), GENERATED_INTERVAL));
+    }
+
+    /** Blocks. */
+    synchronized void check() {
+        Optional<PrivateKeyEntry> before = operators;
+        if (System.nanoTime() - operatorsReadNanos >= files.reloadInterval().toNanos()) {
+            operators = files.operators().map(Supplier::get);
+            operatorsReadNanos = System.nanoTime();
+        }
         try {
-            Seen now = look(files);
-            if (!now.equals(seen)) {
-                seen = now;
-                contexts = TlsContexts.load(files, now.operators());
+            TlsContexts now = generated.get();
+            if (!now.backend.equals(contexts.backend) || !operators.equals(before)) {
+                contexts = now.withOperators(operators);
                 LOG.info("the Gateway has reloaded its certificates: certificate={}", files.serverCertificate());
             }
         } catch (IOException e) {
             LOG.warn("cannot reload the Gateway's certificates, keeping the current ones: {}", e.getMessage());
         }
-    }
-
-    private static Seen look(GatewaySettings.TlsFiles files) throws IOException {
-        List<String> looks = new ArrayList<>();
-        for (Path file : List.of(
-                files.serverCertificate(),
-                files.serverKey(),
-                files.clientCertificate(),
-                files.clientKey(),
-                files.backendCa())) {
-            looks.add(Files.getLastModifiedTime(file) + " " + Files.size(file));
-        }
-        return new Seen(looks, files.operators().map(Supplier::get));
     }
 }

@@ -233,7 +233,6 @@ public final class GatewayServer {
                 metrics,
                 context.cancelKeys().tag(),
                 context::cancelHere,
-                context.settings().tls().reloadInterval(),
                 context.currentTls());
     }
 

@@ -64,7 +64,7 @@ public record GatewaySettings(
      * @param clientKey         PEM, PKCS#8, not encrypted
      * @param backendCa         PEM; a compute's certificate must be signed by it
      * @param backendName       DNS name a compute's certificate must carry
-     * @param reloadInterval    how often the files are looked at for a change
+     * @param reloadInterval    how often the operator's pair is read; the other files are checked at least every second
      * @param operators         the operator's pair, shown instead of {@code serverCertificate}. The supplier
      *                          may block, and returns the same object until the pair changes.
      */

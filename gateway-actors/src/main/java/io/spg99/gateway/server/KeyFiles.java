@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.netty.handler.ssl.SslContextBuilder;
+import io.spg99.storage.tls.IdentityKeys;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,23 +29,30 @@ record KeyFiles(Path certificate, Path key) {
     private static final Pattern PKCS8 = Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END");
     private static final Pattern CERTIFICATE = Pattern.compile("-----BEGIN [^-]*CERTIFICATE-----([^-]+)-----END");
 
-    /** It never leaves memory. PKCS12 would derive a key from its empty password, in 10,000 rounds each way. */
-    static final String STORE_TYPE = "JKS";
-
-    SslContextBuilder forServer() throws IOException, GeneralSecurityException {
+    /** @param checkPair whether to make sure that a key of the platform's kind belongs to the certificate */
+    SslContextBuilder forServer(boolean checkPair) throws IOException, GeneralSecurityException {
         Optional<PrivateKey> own = ownKind();
         SslContextBuilder server = own.isPresent()
-                ? SslContextBuilder.forServer(own.get(), chain())
+                ? SslContextBuilder.forServer(own.get(), chainOf(own.get(), checkPair))
                 : SslContextBuilder.forServer(certificate.toFile(), key.toFile());
-        return server.keyStoreType(STORE_TYPE);
+        return server.keyStoreType(IdentityKeys.STORE_TYPE);
     }
 
-    SslContextBuilder forClient() throws IOException, GeneralSecurityException {
+    SslContextBuilder forClient(boolean checkPair) throws IOException, GeneralSecurityException {
         Optional<PrivateKey> own = ownKind();
-        SslContextBuilder client = SslContextBuilder.forClient().keyStoreType(STORE_TYPE);
+        SslContextBuilder client = SslContextBuilder.forClient().keyStoreType(IdentityKeys.STORE_TYPE);
         return own.isPresent()
-                ? client.keyManager(own.get(), chain())
+                ? client.keyManager(own.get(), chainOf(own.get(), checkPair))
                 : client.keyManager(certificate.toFile(), key.toFile());
+    }
+
+    private List<X509Certificate> chainOf(PrivateKey own, boolean checkPair)
+            throws IOException, GeneralSecurityException {
+        List<X509Certificate> chain = chain();
+        if (checkPair) {
+            IdentityKeys.requirePair(own, chain);
+        }
+        return chain;
     }
 
     /** Whatever else the file has, such as the key, is passed over. */

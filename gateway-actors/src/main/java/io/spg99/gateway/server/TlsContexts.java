@@ -7,6 +7,8 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.spg99.gateway.login.ServerEndPoint;
 import io.spg99.gateway.wire.Protocol;
+import io.spg99.storage.tls.IdentityKeys;
+import io.spg99.storage.tls.PeerTrust;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore.PrivateKeyEntry;
@@ -56,10 +58,15 @@ final class TlsContexts {
         return Protocol.PLATFORM_SERVER_NAME.equals(serverName) ? generated : operators.orElse(generated);
     }
 
+    TlsContexts withOperators(Optional<PrivateKeyEntry> pair) throws IOException {
+        return pair.isEmpty() ? this : new TlsContexts(generated, Optional.of(shown(pair.get())), backend);
+    }
+
     private static Shown shown(PrivateKeyEntry pair) throws IOException {
         X509Certificate[] chain = (X509Certificate[]) pair.getCertificateChain();
         return new Shown(
-                SslContextBuilder.forServer(pair.getPrivateKey(), chain).keyStoreType(KeyFiles.STORE_TYPE), chain[0]);
+                SslContextBuilder.forServer(pair.getPrivateKey(), chain).keyStoreType(IdentityKeys.STORE_TYPE),
+                chain[0]);
     }
 
     static SslProvider provider() {
@@ -67,24 +74,25 @@ final class TlsContexts {
     }
 
     /**
-     * Reads the files.
+     * Reads the generated files.
      *
+     * @param checkPairs whether to make sure that each key belongs to its certificate
      * @throws IOException if one of them cannot be read or does not hold what it should
      */
-    static TlsContexts load(GatewaySettings.TlsFiles files, Optional<PrivateKeyEntry> operators) throws IOException {
+    static TlsContexts load(GatewaySettings.TlsFiles files, boolean checkPairs) throws IOException {
         KeyFiles shown = new KeyFiles(files.serverCertificate(), files.serverKey());
+        KeyFiles client = new KeyFiles(files.clientCertificate(), files.clientKey());
         try {
-            Shown generated = new Shown(shown.forServer(), shown.chain().getFirst());
-            SslContext backend = new KeyFiles(files.clientCertificate(), files.clientKey())
-                    .forClient()
-                    .trustManager(files.backendCa().toFile())
+            Shown generated =
+                    new Shown(shown.forServer(checkPairs), shown.chain().getFirst());
+            SslContext backend = client.forClient(checkPairs)
+                    .trustManager(PeerTrust.read(files.backendCa()))
                     .endpointIdentificationAlgorithm("HTTPS")
                     .sslProvider(provider())
                     .protocols(VERSIONS)
                     .applicationProtocolConfig(alpn())
                     .build();
-            return new TlsContexts(
-                    generated, operators.isPresent() ? Optional.of(shown(operators.get())) : Optional.empty(), backend);
+            return new TlsContexts(generated, Optional.empty(), backend);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
                     "cannot use the Gateway's certificates, certificate=" + files.serverCertificate() + " client="

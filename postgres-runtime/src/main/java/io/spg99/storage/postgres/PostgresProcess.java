@@ -318,6 +318,14 @@ public final class PostgresProcess {
         }
     }
 
+    /**
+     * Makes the server read its configuration and certificates again. The signal would end a server that has not
+     * installed its handlers yet, so it is sent once the server is held or ready. Does not block for long.
+     */
+    public void reload() {
+        CompletableFuture.anyOf(held, ready).thenRun(() -> signal("HUP"));
+    }
+
     /** A server that was held has no autovacuum until this is called; to any other it means nothing. Does not block for long. */
     public void startAutovacuum() {
         signal("USR2");

@@ -5,8 +5,10 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.InvalidKeySpecException;
@@ -37,6 +39,26 @@ public final class IdentityKeys {
             return KeyFactory.getInstance("EC").generatePrivate(encoded);
         } catch (InvalidKeySpecException e) {
             return KeyFactory.getInstance("RSA").generatePrivate(encoded);
+        }
+    }
+
+    /** Whether the certificate verifies what the key signs. Keys other than EC and RSA never match. */
+    public static boolean isPair(PrivateKey key, X509Certificate certificate) {
+        try {
+            Signature signature =
+                    Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA");
+            signature.initSign(key);
+            byte[] signed = signature.sign();
+            signature.initVerify(certificate.getPublicKey());
+            return signature.verify(signed);
+        } catch (GeneralSecurityException e) {
+            return false;
+        }
+    }
+
+    public static void requirePair(PrivateKey key, List<X509Certificate> chain) throws KeyException {
+        if (chain.isEmpty() || !isPair(key, chain.getFirst())) {
+            throw new KeyException("the key does not belong to the certificate");
         }
     }
 }

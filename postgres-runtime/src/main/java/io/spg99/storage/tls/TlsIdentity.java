@@ -1,6 +1,8 @@
 package io.spg99.storage.tls;
 
 import java.nio.file.Path;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 
 /**
  * One part's certificate, its key and the platform's CA, as files.
@@ -8,7 +10,7 @@ import java.nio.file.Path;
  * @param certificate PEM chain
  * @param key         PEM, PKCS#8, not encrypted, mode 0600
  * @param keyDer      the same key as PKCS#8 DER, the form PgJDBC reads
- * @param ca          PEM
+ * @param ca          PEM, with one or more CAs that are all trusted; {@link RevokedSerials} is beside it
  */
 public record TlsIdentity(Path certificate, Path key, Path keyDer, Path ca) {
 
@@ -24,4 +26,15 @@ public record TlsIdentity(Path certificate, Path key, Path keyDer, Path ca) {
 
     /** Every internal server certificate carries this DNS name, whatever host it runs on; clients expect it. */
     public static final String SERVER_NAME = "node.spg99.internal";
+
+    /**
+     * Refuses a peer that is not a member of the cluster. The CA also signs certificates for other purposes, and
+     * PostgreSQL's processes can read one of those.
+     */
+    public static void requireMember(SSLSession session) throws SSLPeerUnverifiedException {
+        String peer = session.getPeerPrincipal().getName();
+        if (!peer.equals("CN=" + MEMBER)) {
+            throw new SSLPeerUnverifiedException("the peer's certificate is not that of a member: " + peer);
+        }
+    }
 }

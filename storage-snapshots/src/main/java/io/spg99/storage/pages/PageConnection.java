@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,11 +58,7 @@ public final class PageConnection implements AutoCloseable {
         tls.setUseClientMode(client);
         tls.setNeedClientAuth(true);
         tls.startHandshake();
-        // The CA also signs certificates for other purposes, and PostgreSQL's processes can read one of those.
-        String peer = tls.getSession().getPeerPrincipal().getName();
-        if (!peer.equals("CN=" + TlsIdentity.MEMBER)) {
-            throw new SSLPeerUnverifiedException("the peer's certificate is not that of a member: " + peer);
-        }
+        TlsIdentity.requireMember(tls.getSession());
         return new PageConnection(plain, tls);
     }
 

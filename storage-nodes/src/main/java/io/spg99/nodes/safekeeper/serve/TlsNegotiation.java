@@ -5,12 +5,12 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.ssl.SslContext;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.gateway.wire.StartupDecoder;
 import io.spg99.gateway.wire.StartupPacket;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -22,17 +22,17 @@ final class TlsNegotiation extends ByteToMessageDecoder {
 
     private static final StartupDecoder REQUESTS = new StartupDecoder(LENGTH);
 
-    private final SslContext tls;
+    private final ServerTls tls;
     private final Consumer<ChannelPipeline> session;
 
     /** @param session adds the handlers that follow once TLS is agreed on */
-    TlsNegotiation(SslContext tls, Consumer<ChannelPipeline> session) {
+    TlsNegotiation(ServerTls tls, Consumer<ChannelPipeline> session) {
         this.tls = tls;
         this.session = session;
     }
 
     @Override
-    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws IOException {
         if (in.readableBytes() < LENGTH) {
             return;
         }
@@ -41,7 +41,7 @@ final class TlsNegotiation extends ByteToMessageDecoder {
             answer(context, ServerMessages.DECLINE);
         } else if (request.equals(Decoded.message(StartupPacket.SslRequest.INSTANCE)) && !in.isReadable()) {
             answer(context, ServerMessages.ACCEPT_TLS);
-            context.pipeline().addLast(tls.newHandler(context.alloc()));
+            context.pipeline().addLast(tls.current().newHandler(context.alloc()));
             session.accept(context.pipeline());
             context.pipeline().remove(this);
         } else {

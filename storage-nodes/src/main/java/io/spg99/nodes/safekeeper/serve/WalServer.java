@@ -14,12 +14,8 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.spg99.storage.socket.UnixSocket;
-import io.spg99.storage.tls.IdentityKeys;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,7 +23,6 @@ import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -57,21 +52,6 @@ public final class WalServer implements Closeable {
         this.socket = socket;
     }
 
-    private static SslContext tls(TlsIdentity identity) throws IOException {
-        try {
-            return SslContextBuilder.forServer(
-                            IdentityKeys.privateKey(identity.keyDer()),
-                            IdentityKeys.certificates(identity.certificate()))
-                    .keyStoreType(IdentityKeys.STORE_TYPE)
-                    .trustManager(IdentityKeys.certificates(identity.ca()))
-                    .clientAuth(ClientAuth.REQUIRE)
-                    .protocols("TLSv1.3", "TLSv1.2")
-                    .build();
-        } catch (GeneralSecurityException e) {
-            throw new IOException("the Safekeeper's certificate cannot be used: file=" + identity.certificate(), e);
-        }
-    }
-
     /**
      * Listens on {@code host:port}; port 0 takes a free one.
      *
@@ -83,7 +63,7 @@ public final class WalServer implements Closeable {
     public static WalServer bind(
             String host, int port, Optional<Path> socket, TlsIdentity identity, WalTimelines timelines)
             throws IOException {
-        SslContext tls = tls(identity);
+        ServerTls tls = new ServerTls(identity);
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(THREADS, NioIoHandler.newFactory());
         ServerBootstrap bootstrap = new ServerBootstrap()

@@ -2,12 +2,14 @@ package io.spg99.nodes.safekeeper.log;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.WalServer;
 import io.spg99.nodes.safekeeper.serve.WalTimelines;
+import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -23,8 +25,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -116,6 +122,60 @@ class WalServerTest {
         byte[] bytes = fetch(pki.issue(TlsIdentity.SAFEKEEPER), wal.base().timeline(), wal.start(), wal.end());
 
         assertArrayEquals(wal.bytes(), bytes);
+    }
+
+    /** Whether a new connection is let in. It resumes the identity's earlier TLS session if it can. */
+    private boolean isServed(TlsIdentity client) throws IOException {
+        try (Socket plain = new Socket("127.0.0.1", server.port())) {
+            Socket tls = IdentitySocketFactory.secure(plain, client);
+            byte[] parameters =
+                    ("user\0" + wal.base().timeline() + "\0replication\0true\0\0").getBytes(StandardCharsets.US_ASCII);
+            int length = 8 + parameters.length;
+            tls.getOutputStream()
+                    .write(ByteBuffer.allocate(length)
+                            .putInt(length)
+                            .putInt(3 << 16)
+                            .put(parameters)
+                            .array());
+            return tls.getInputStream().read() == 'R';
+        } catch (SSLException | SocketException e) {
+            return false;
+        }
+    }
+
+    @Test
+    void givenAClientThatWasHere_whenItsCertificateIsRevoked_thenOnlyItIsRefused() throws Exception {
+        TlsIdentity removed = TestCa.copy(pki.issue(TlsIdentity.COMPUTE), directory.resolve("removed"));
+        TlsIdentity kept = pki.issue(TlsIdentity.COMPUTE);
+        assertTrue(isServed(removed));
+
+        TestCa.revoke(removed, kept);
+
+        assertFalse(isServed(removed));
+        assertTrue(isServed(kept));
+    }
+
+    @Test
+    void givenAnotherCa_whenTheFilesAreReplacedOneByOne_thenEachStateServes() throws Exception {
+        TestCa next = new TestCa(directory.resolve("next"), "next CA");
+        TlsIdentity trustsOld = TestCa.copy(pki.issue(TlsIdentity.COMPUTE), directory.resolve("old"));
+        TlsIdentity trustsNew = next.issue(TlsIdentity.COMPUTE);
+        TlsIdentity renewed = next.issue(TlsIdentity.SAFEKEEPER);
+        Files.writeString(directory.resolve("ca.crt"), Files.readString(renewed.ca()), StandardOpenOption.APPEND);
+
+        Files.copy(
+                renewed.keyDer(),
+                directory.resolve(renewed.keyDer().getFileName()),
+                StandardCopyOption.REPLACE_EXISTING);
+        assertTrue(isServed(trustsOld));
+        assertFalse(isServed(trustsNew));
+
+        Files.copy(
+                renewed.certificate(),
+                directory.resolve(renewed.certificate().getFileName()),
+                StandardCopyOption.REPLACE_EXISTING);
+        assertTrue(isServed(trustsNew));
+        assertFalse(isServed(trustsOld));
     }
 
     @Test

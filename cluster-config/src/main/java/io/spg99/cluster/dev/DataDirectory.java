@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.node.NodeRecordsFile;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -353,6 +354,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         deletePart(root, root.resolve("page-cache"));
         Files.deleteIfExists(root.resolve("controls"));
+        Files.deleteIfExists(root.resolve(NodeRecordsFile.NAME));
         changeMarker(marker -> marker.put("format", FORMAT_RECOVERED));
         RecoveryNumber.write(pki(), number);
     }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -49,7 +50,8 @@ import org.apache.pekko.cluster.typed.Join;
  * </pre>
  *
  * <p>A file lists the control nodes that have been members, one per line. Those that the settings no longer name do not
- * count. A node whose list is empty has never been in a cluster, and forms one only if it is the first seed node.
+ * count, and those that an operator has removed are deleted from it. A node whose list is empty has never been in a
+ * cluster, and forms one only if it is the first seed node.
  *
  * <p>If two clusters form after all, the one with fewer control nodes ends, and its nodes join the other.
  */
@@ -96,19 +98,22 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
     private final Path file;
     private final Executor blocking;
     private final Set<String> known;
+    private final Supplier<Set<String>> removed;
     private int looks;
 
     /**
      * Until the node ends.
      *
      * @param file     of the control nodes that there were
+     * @param removed  the addresses of the nodes that an operator has removed
      * @param blocking for what blocks
      */
-    static void follow(ActorSystem<?> system, MemberSettings settings, Path file, Executor blocking)
+    static void follow(
+            ActorSystem<?> system, MemberSettings settings, Path file, Supplier<Set<String>> removed, Executor blocking)
             throws IOException {
         Set<String> known = Files.exists(file) ? new HashSet<>(Files.readAllLines(file)) : new HashSet<>();
-        Behavior<Message> behavior = Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new ClusterBootstrap(context, timers, settings, file, known, blocking)));
+        Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withTimers(
+                timers -> new ClusterBootstrap(context, timers, settings, file, known, removed, blocking)));
         system.systemActorOf(behavior, NAME, Props.empty());
     }
 
@@ -118,6 +123,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
             MemberSettings settings,
             Path file,
             Set<String> known,
+            Supplier<Set<String>> removed,
             Executor blocking) {
         super(context);
         context.setLoggerName(ClusterBootstrap.class);
@@ -127,6 +133,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         this.seeds = settings.seeds();
         this.file = file;
         this.known = known;
+        this.removed = removed;
         this.blocking = blocking;
         lookSoon();
     }
@@ -145,6 +152,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 lookSoon();
             }
             case Written written -> {
+                known.clear();
                 known.addAll(written.controls());
                 lookSoon();
             }
@@ -174,10 +182,14 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
             return;
         }
         Set<String> here = controls(cluster.state().getMembers());
-        if (known.containsAll(here)) {
+        // A control node that is currently unavailable stays in the list.
+        Set<String> controls = new TreeSet<>(known);
+        controls.removeAll(removed.get());
+        controls.addAll(here);
+        if (controls.equals(known)) {
             askThoseElsewhere(here);
         } else {
-            remember(here);
+            remember(controls);
         }
     }
 
@@ -203,9 +215,7 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** A control node that is currently unavailable stays in the list. */
     private void remember(Set<String> controls) {
-        controls.addAll(known);
         byte[] lines = (String.join("\n", controls) + "\n").getBytes(StandardCharsets.UTF_8);
         pipe(Blocking.run(blocking, () -> {
             DurableFiles.write(file, lines);

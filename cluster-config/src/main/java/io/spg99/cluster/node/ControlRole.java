@@ -46,6 +46,7 @@ final class ControlRole {
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     private final NodeHealth health;
+    private final NodeList nodes;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
     private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
@@ -59,11 +60,12 @@ final class ControlRole {
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
 
-    ControlRole(NodeContext node, NodeHealth health) {
+    ControlRole(NodeContext node, NodeHealth health, NodeList nodes) {
         this.node = node;
         this.settings = node.settings();
         this.system = node.system();
         this.health = health;
+        this.nodes = nodes;
     }
 
     /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
@@ -74,7 +76,7 @@ final class ControlRole {
                         Files.readString(node.pki().caCertificate()),
                         new Secrets(new SecureRandom()),
                         admission(),
-                        new NodeList(system),
+                        nodes,
                         earlyTokens,
                         AdminAccess.requiresCatalog(settings.data())
                                 ? ""
@@ -103,7 +105,7 @@ final class ControlRole {
                         this::gatewayAddress,
                         Files.readString(node.pki().caCertificate()),
                         admission(),
-                        new NodeList(system),
+                        nodes,
                         usage,
                         Optional.of(settings.secrets().apiMark()),
                         new GatedHistories(databases, gate)));

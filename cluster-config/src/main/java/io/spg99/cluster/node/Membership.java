@@ -30,6 +30,9 @@ final class Membership {
     /** Among a member's own settings: as which people know it. */
     static final String NAME = "spg99.member-name";
 
+    /** Among a member's own settings: the port of its Gateway. */
+    static final String GATEWAY_PORT = "spg99.member-gateway-port";
+
     /** Nodes of two versions work side by side while one after the other is replaced: shards go to the newer ones. */
     private static final String VERSION =
             Objects.requireNonNullElse(Membership.class.getPackage().getImplementationVersion(), "0.0.0");
@@ -114,7 +117,11 @@ final class Membership {
                 new ArrayList<>(settings.roles().stream().map(Role::word).toList());
         Object name = own.remove(NAME);
         if (name != null) {
-            roles.add(NodeList.roleOfName(name.toString()));
+            roles.addAll(SeenMember.rolesOfNode(name.toString()));
+        }
+        Object gatewayPort = own.remove(GATEWAY_PORT);
+        if (gatewayPort != null && settings.roles().contains(Role.GATEWAY)) {
+            roles.add(SeenMember.roleOfGatewayPort(gatewayPort.toString()));
         }
         roles.add(ManifestFormats.READS_VERSION_2);
         own.put("pekko.cluster.roles", roles);

@@ -63,6 +63,7 @@ public final class Node {
     private final StorageDiscovery discovery;
     private final NodeHealth health;
     private final Drain drain = new Drain();
+    private final NodeList nodes;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;
@@ -77,11 +78,12 @@ public final class Node {
         this.settings = context.settings();
         this.system = context.system();
         this.journal = journal;
+        this.nodes = NodeList.start(context, drain);
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers);
         this.gateway = new GatewayRole(context, processGateway);
-        this.control = new ControlRole(context, health);
+        this.control = new ControlRole(context, health, nodes);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -136,6 +138,8 @@ public final class Node {
         return Map.of(
                 Membership.NAME,
                 settings.name(),
+                Membership.GATEWAY_PORT,
+                settings.doors().gateway(),
                 "spg99.lifecycle.default-idle-timeout",
                 settings.idleTimeout(),
                 database + "properties.url",
@@ -204,7 +208,8 @@ public final class Node {
         if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         } else if (!settings.member().seeds().isEmpty()) {
-            ClusterBootstrap.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
+            ClusterBootstrap.follow(
+                    system, settings.member(), settings.data().resolve("controls"), nodes::removedAddresses, blocking);
         }
     }
 

@@ -1,45 +1,82 @@
 package io.spg99.cluster.node;
 
 import io.spg99.lifecycle.http.ClusterNodes;
-import java.util.Comparator;
+import io.spg99.storage.thread.Blocking;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.StreamSupport;
-import org.apache.pekko.actor.Address;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
-/** Members of the cluster, as people know them. */
+/** The nodes of the platform, as this node's {@link NodeRegistry} knows them. Any thread may call it. */
 final class NodeList implements ClusterNodes {
 
-    /** Members tell each other nothing of themselves but roles and a version: so a name travels as a role. */
-    private static final String NAME = "name=";
+    private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
     private final ActorSystem<?> system;
-    private final Cluster cluster;
+    private final int gatewayPort;
+    private final ActorRef<NodeRegistry.Message> registry;
+    private volatile NodeTable table;
 
-    NodeList(ActorSystem<?> system) {
-        this.system = system;
-        this.cluster = Cluster.get(system);
+    /** The records of {@code dev} are not stored, so a cluster that later uses its directory does not miss it. */
+    static NodeList start(NodeContext node, Drain drain) {
+        NodeSettings settings = node.settings();
+        return new NodeList(
+                node.system(),
+                settings.name(),
+                settings.doors().gateway(),
+                settings.member().tls().map(inCluster -> new NodeRecordsFile(settings.data())),
+                drain,
+                node.resources().blocking());
     }
 
-    static String roleOfName(String name) {
-        return NAME + name;
+    /** Blocks while it reads the file. A node that was drained before its restart is drained when this returns. */
+    NodeList(
+            ActorSystem<?> system,
+            String name,
+            int gatewayPort,
+            Optional<NodeRecordsFile> file,
+            Drain drain,
+            Executor blocking) {
+        this.system = system;
+        this.gatewayPort = gatewayPort;
+        NodeRecords stored = file.map(NodeRecordsFile::read).orElse(NodeRecords.EMPTY);
+        drain.set(Drain.Reason.OPERATOR, stored.drained(name));
+        this.table = new NodeTable(stored, List.of(), Map.of(), false);
+        NodeRegistry.Ports ports = new NodeRegistry.Ports(
+                drain,
+                records -> Blocking.run(blocking, () -> {
+                    if (file.isPresent()) {
+                        file.get().write(records);
+                    }
+                    return records;
+                }),
+                changed -> table = changed,
+                InstantSource.system());
+        this.registry = system.systemActorOf(NodeRegistry.create(stored, ports), NodeRegistry.NAME, Props.empty());
     }
 
     @Override
     public List<ClusterNode> all() {
-        CurrentClusterState state = cluster.state();
-        Set<Member> unreachable = state.getUnreachable();
-        return StreamSupport.stream(state.getMembers().spliterator(), false)
-                .map(member -> node(member, unreachable.contains(member)))
-                .sorted(Comparator.comparing(ClusterNode::name).thenComparing(ClusterNode::address))
-                .toList();
+        return table.nodes();
+    }
+
+    @Override
+    public List<String> gateways() {
+        return table.gateways(gatewayPort);
+    }
+
+    @Override
+    public CompletionStage<Outcome> change(String name, Change change) {
+        return AskPattern.<NodeRegistry.Message, Outcome>ask(
+                registry, replyTo -> new NodeRegistry.Request(name, change, replyTo), CHANGE_LIMIT, system.scheduler());
     }
 
     @Override
@@ -47,35 +84,8 @@ final class NodeList implements ClusterNodes {
         return StorageReporter.askAll(system);
     }
 
-    private static ClusterNode node(Member member, boolean isUnreachable) {
-        Address address = member.address();
-        String host = address.getHost().orElse("");
-        Set<String> roles = new TreeSet<>(member.getRoles());
-        String name = roles.stream()
-                .filter(role -> role.startsWith(NAME))
-                .map(role -> role.substring(NAME.length()))
-                .findFirst()
-                .orElse(host);
-        roles.removeIf(role -> role.startsWith(NAME) || role.equals(ManifestFormats.READS_VERSION_2));
-        if (roles.contains(Role.COMPUTE.word())) {
-            // It says the same.
-            roles.remove(Role.GENERATION.word());
-        }
-        return new ClusterNode(
-                name,
-                host + ":" + address.getPort().orElse(0),
-                List.copyOf(roles),
-                member.appVersion().version(),
-                isUnreachable ? "unreachable" : word(member.status()));
-    }
-
-    private static String word(MemberStatus status) {
-        if (status.equals(MemberStatus.up())) {
-            return "up";
-        }
-        if (status.equals(MemberStatus.joining()) || status.equals(MemberStatus.weaklyUp())) {
-            return "joining";
-        }
-        return status.equals(MemberStatus.down()) ? "down" : "leaving";
+    /** The {@code host:port} of the nodes that an operator has removed. */
+    Set<String> removedAddresses() {
+        return table.records().removedAddresses();
     }
 }

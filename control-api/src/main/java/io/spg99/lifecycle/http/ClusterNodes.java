@@ -2,15 +2,48 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Port: the nodes of this platform, as the one that is asked sees them. Asked at each request; must not block. */
 @FunctionalInterface
 public interface ClusterNodes {
 
+    /** Every node that has joined and was not removed, also if it is stopped or lost. Needs no catalog. */
     List<ClusterNode> all();
+
+    /** The {@code host:port} of each Gateway among {@link #all}, whatever its state. */
+    default List<String> gateways() {
+        return List.of();
+    }
+
+    /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */
+    default CompletionStage<Outcome> change(String name, Change change) {
+        return CompletableFuture.completedStage(new Refused("the nodes of this platform cannot be changed"));
+    }
+
+    /** What an operator can do to a node. */
+    enum Change {
+        DRAIN,
+        UNDRAIN,
+        REMOVE
+    }
+
+    sealed interface Outcome {}
+
+    /** @param node as it is listed now, or as it was listed before its removal */
+    record Changed(ClusterNode node) implements Outcome {}
+
+    record NoSuchNode() implements Outcome {}
+
+    /** @param reason the cause, and what to do */
+    record Refused(String reason) implements Outcome {}
+
+    /** The same request may succeed later. */
+    record Failed(String reason) implements Outcome {}
 
     /** One item for each node that uses object storage and answers in time. */
     default CompletionStage<List<NodeStorage>> storage() {
@@ -38,11 +71,29 @@ public interface ClusterNodes {
      * @param name    as in {@code worker_id} of databases; its host if it is not known
      * @param address {@code host:port} at which other nodes reach it
      * @param version of its program
-     * @param state   {@code joining}, {@code up}, {@code leaving}, {@code unreachable} or {@code down}
+     * @param state   {@code joining}, {@code up}, {@code draining}, {@code drained}, {@code leaving}, {@code stopped}
+     *     (it left cleanly), {@code unreachable} or {@code down} (it was lost)
+     * @param since   when that state began
+     * @param drained whether an operator has drained it; this lasts over restarts
+     * @param databases how many are awake on it; null if it is no running compute node, or does not report them
      */
-    record ClusterNode(String name, String address, List<String> roles, String version, String state) {
+    record ClusterNode(
+            String name,
+            String address,
+            List<String> roles,
+            String version,
+            String state,
+            Instant since,
+            boolean drained,
+            @Nullable Integer databases) {
+
         public ClusterNode {
             roles = List.copyOf(roles);
+        }
+
+        /** A node that is not drained, and has always been in this state. */
+        public ClusterNode(String name, String address, List<String> roles, String version, String state) {
+            this(name, address, roles, version, state, Instant.EPOCH, false, null);
         }
     }
 }

@@ -1,0 +1,325 @@
+package io.spg99.cluster.node;
+
+import io.spg99.cluster.node.NodeTable.Load;
+import io.spg99.cluster.node.Presence.Stage;
+import io.spg99.lifecycle.http.ClusterNodes;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.http.ClusterNodes.Outcome;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Subscribe;
+
+/**
+ * Keeps this node's copy of the {@link NodeRecords} equal to the other copies, and drains this node when they say so.
+ * It runs on every node. The records are not in the catalog, because they are needed when the catalog is away, and
+ * before a drained node could start the system database.
+ *
+ * <pre>
+ * on                          does
+ * a member has changed        a control node records that, and sends its copy to a member that is new
+ * a tick                      reports to the control nodes; a control node corrects entries that stay wrong
+ * a report with a digest      answers with its copy if that differs
+ * another node's copy         merges it, and answers with the result if the sender lacks something
+ * an operator's request       sends the changed copy to all members, and answers when it is stored
+ * </pre>
+ */
+final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
+
+    /** The actor has this name on every node. */
+    static final String NAME = "node-registry";
+
+    private static final Duration TICK = Duration.ofSeconds(1);
+
+    sealed interface Message {}
+
+    record Request(String name, ClusterNodes.Change change, ActorRef<Outcome> replyTo) implements Message {}
+
+    record Report(long uid, Load load, int digest, ActorRef<Message> from) implements Message, NodeMessage {}
+
+    record Copy(NodeRecords records, ActorRef<Message> from) implements Message, NodeMessage {}
+
+    private record MemberChanged(ClusterEvent.MemberEvent event) implements Message {}
+
+    private record ReachabilityChanged(ClusterEvent.ReachabilityEvent event) implements Message {}
+
+    private record Stored(NodeRecords records, List<Waiting> waiting, Optional<Throwable> failure) implements Message {}
+
+    private enum Tick implements Message {
+        INSTANCE
+    }
+
+    private record Waiting(ActorRef<Outcome> replyTo, ClusterNode node) {}
+
+    /**
+     * @param store   writes this node's copy, off the actor
+     * @param publish is given the table after each change
+     */
+    record Ports(
+            Drain drain,
+            Function<NodeRecords, CompletionStage<?>> store,
+            Consumer<NodeTable> publish,
+            InstantSource clock) {}
+
+    private final Ports ports;
+    private final Cluster cluster;
+    private final SeenMember self;
+
+    /** By uid. */
+    private final Map<Long, SeenMember> members = new HashMap<>();
+
+    private final Map<Long, Load> loads = new HashMap<>();
+
+    /** The requests whose changes the next write stores. */
+    private final List<Waiting> waiting = new ArrayList<>();
+
+    private NodeRecords records;
+    private NodeRecords stored;
+    private boolean storing;
+    private boolean storeFails;
+
+    /** The entries that contradicted the members at the last tick. */
+    private Set<String> contradicting = Set.of();
+
+    /** @param stored what this node's file contains */
+    static Behavior<Message> create(NodeRecords stored, Ports ports) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(Tick.INSTANCE, TICK);
+            return new NodeRegistry(context, stored, ports);
+        }));
+    }
+
+    private NodeRegistry(ActorContext<Message> context, NodeRecords stored, Ports ports) {
+        super(context);
+        context.setLoggerName(NodeRegistry.class);
+        this.ports = ports;
+        this.records = stored;
+        this.stored = stored;
+        this.cluster = Cluster.get(context.getSystem());
+        this.self = SeenMember.of(cluster.selfMember(), true, now()).joining();
+        cluster.subscriptions()
+                .tell(Subscribe.create(
+                        context.messageAdapter(ClusterEvent.MemberEvent.class, MemberChanged::new),
+                        ClusterEvent.MemberEvent.class));
+        cluster.subscriptions()
+                .tell(Subscribe.create(
+                        context.messageAdapter(ClusterEvent.ReachabilityEvent.class, ReachabilityChanged::new),
+                        ClusterEvent.ReachabilityEvent.class));
+        ports.publish().accept(table());
+    }
+
+    @Override
+    public Receive<Message> createReceive() {
+        return newReceiveBuilder().onMessage(Message.class, this::onMessage).build();
+    }
+
+    private Behavior<Message> onMessage(Message message) {
+        switch (message) {
+            case MemberChanged changed -> onMember(changed.event());
+            case ReachabilityChanged changed -> onReachability(changed.event());
+            case Tick tick -> onTick();
+            case Report report -> onReport(report);
+            case Copy copy -> onCopy(copy);
+            case Request request -> onRequest(request);
+            case Stored done -> onStored(done);
+        }
+        ports.publish().accept(table());
+        return this;
+    }
+
+    private void onMember(ClusterEvent.MemberEvent event) {
+        if (cluster.isTerminated()) {
+            // Pekko reports all members as removed when this node ends.
+            return;
+        }
+        SeenMember before = members.get(event.member().uniqueAddress().longUid());
+        SeenMember member = SeenMember.of(event.member(), before == null || before.reachable(), now());
+        if (member.stage().running()) {
+            members.put(member.uid(), member);
+        } else {
+            members.remove(member.uid());
+            loads.remove(member.uid());
+        }
+        if (self.facts().has(Role.CONTROL)) {
+            use(records.seen(member, now()));
+            // A node that was drained while it was off must know that before it is up.
+            if (before == null && member.stage().running() && isPeer(member)) {
+                sendCopy(registryOf(member));
+            }
+        }
+        report();
+    }
+
+    private void onReachability(ClusterEvent.ReachabilityEvent event) {
+        boolean reachable = event instanceof ClusterEvent.ReachableMember;
+        members.computeIfPresent(
+                event.member().uniqueAddress().longUid(), (uid, member) -> member.withReachable(reachable, now()));
+    }
+
+    /** Another node may see a change a moment earlier, so an entry is wrong only if it contradicts at two ticks. */
+    private void onTick() {
+        if (self.facts().has(Role.CONTROL) && isUp()) {
+            Set<String> earlier = contradicting;
+            contradicting = records.contradicting(members.values());
+            contradicting.stream()
+                    .filter(earlier::contains)
+                    .forEach(name -> use(records.corrected(name, members.values(), now())));
+        }
+        store();
+        report();
+    }
+
+    private void onReport(Report report) {
+        if (members.containsKey(report.uid())) {
+            loads.put(report.uid(), report.load());
+        }
+        if (report.digest() != records.digest()) {
+            sendCopy(report.from());
+        }
+    }
+
+    private void onCopy(Copy copy) {
+        use(records.merge(copy.records()));
+        if (!records.equals(copy.records())) {
+            sendCopy(copy.from());
+        }
+    }
+
+    private void onRequest(Request request) {
+        String name = request.name();
+        NodeTable before = table();
+        Optional<Outcome> obstacle = before.obstacle(name, request.change());
+        if (obstacle.isPresent()) {
+            request.replyTo().tell(obstacle.get());
+            return;
+        }
+        getContext().getLog().info("an operator changes a node: node={} change={}", name, request.change());
+        use(
+                switch (request.change()) {
+                    case DRAIN -> records.withDrained(name, true, now());
+                    case UNDRAIN -> records.withDrained(name, false, now());
+                    case REMOVE -> records.removed(name, now());
+                });
+        peers().forEach(member -> sendCopy(registryOf(member)));
+        waiting.add(new Waiting(
+                request.replyTo(),
+                table().node(name).or(() -> before.node(name)).orElseThrow()));
+        store();
+    }
+
+    private void use(NodeRecords next) {
+        boolean drained = next.drained(self.name());
+        boolean drainChanges = drained != records.drained(self.name());
+        records = next;
+        if (drainChanges) {
+            getContext().getLog().info(drained ? "this node is drained" : "this node is no longer drained");
+            ports.drain().set(Drain.Reason.OPERATOR, drained);
+            report();
+        }
+        store();
+    }
+
+    /** One write runs at a time, so that an older copy never replaces a newer one. */
+    private void store() {
+        if (storing || (records.equals(stored) && waiting.isEmpty())) {
+            return;
+        }
+        storing = true;
+        NodeRecords written = records;
+        List<Waiting> answered = List.copyOf(waiting);
+        waiting.clear();
+        getContext()
+                .pipeToSelf(
+                        ports.store().apply(written),
+                        (done, failure) -> new Stored(written, answered, Optional.ofNullable(failure)));
+    }
+
+    /** The next tick repeats a write that has failed. */
+    private void onStored(Stored done) {
+        storing = false;
+        if (done.failure().isEmpty()) {
+            stored = done.records();
+            done.waiting().forEach(one -> one.replyTo().tell(new ClusterNodes.Changed(one.node())));
+            store();
+        } else {
+            if (!storeFails) {
+                getContext()
+                        .getLog()
+                        .warn(
+                                "cannot store the list of nodes, will retry: {}",
+                                done.failure().get().toString());
+            }
+            Outcome failed = new ClusterNodes.Failed("the change is in effect, but node \"" + self.name()
+                    + "\" cannot store it: check the disk of its data directory");
+            done.waiting().forEach(one -> one.replyTo().tell(failed));
+        }
+        storeFails = done.failure().isPresent();
+    }
+
+    private void report() {
+        int databases = ports.drain().databases();
+        Load last = loads.get(self.uid());
+        long drainedSince = 0;
+        if (records.drained(self.name()) && databases == 0) {
+            drainedSince = last == null || last.drainedSince() == 0 ? now() : last.drainedSince();
+        }
+        Load load = new Load(databases, ports.drain().reasons().isEmpty(), drainedSince);
+        loads.put(self.uid(), load);
+        Report report =
+                new Report(self.uid(), load, records.digest(), getContext().getSelf());
+        peers().filter(member -> member.facts().has(Role.CONTROL))
+                .forEach(member -> registryOf(member).tell(report));
+    }
+
+    private void sendCopy(ActorRef<Message> to) {
+        to.tell(new Copy(records, getContext().getSelf()));
+    }
+
+    private Stream<SeenMember> peers() {
+        return members.values().stream().filter(this::isPeer);
+    }
+
+    private boolean isPeer(SeenMember member) {
+        return member.uid() != self.uid()
+                && member.reachable()
+                && member.facts().drainable();
+    }
+
+    private ActorRef<Message> registryOf(SeenMember member) {
+        String system = getContext().getSystem().name();
+        return ActorRefResolver.get(getContext().getSystem())
+                .resolveActorRef("pekko://" + system + "@" + member.facts().address() + "/system/" + NAME);
+    }
+
+    private boolean isUp() {
+        SeenMember own = members.get(self.uid());
+        return own != null && own.stage() == Stage.UP;
+    }
+
+    private NodeTable table() {
+        boolean joined = members.containsKey(self.uid());
+        return new NodeTable(records, joined ? List.copyOf(members.values()) : List.of(self), loads, joined);
+    }
+
+    private long now() {
+        return ports.clock().millis();
+    }
+}

@@ -18,8 +18,9 @@ data:
       object-storage { kind = s3, s3 { bucket = spg99, region = eu-central-1 } }
     }
   join.sh: |
-    # The first control node makes the platform's authority, and whoever has joined has it.
-    if [ "$POD_NAME" != spg99-control-0 ] && [ ! -e "$SPG99_NODE_DATA/pki/ca.crt" ]; then
+    # A node that has joined has the CA's certificate. The first control node creates the CA, unless it has a token.
+    if [ ! -e "$SPG99_NODE_DATA/pki/ca.crt" ] &&
+        { [ "$POD_NAME" != spg99-control-0 ] || [ -e "/run/secrets/spg99/$POD_NAME" ]; }; then
         exec spg99 join --config /etc/spg99/node.conf --token-file "/run/secrets/spg99/$POD_NAME"
     fi
 ---

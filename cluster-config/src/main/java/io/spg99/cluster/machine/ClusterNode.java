@@ -227,6 +227,9 @@ public final class ClusterNode {
         if (!hasJoined && !file.isFirst()) {
             throw new UserError("this node has not joined a platform: " + HOW_TO_JOIN);
         }
+        if (!hasJoined) {
+            FirstSeed.requireNoPlatform(file);
+        }
         if (hasJoined && file.roles().contains(Role.CONTROL) && !PlatformPki.isWholeIn(directory.pki())) {
             throw new UserError("this node has joined without the role control: " + HOW_TO_JOIN);
         }

@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -125,7 +126,7 @@ final class CommandLine {
         return options;
     }
 
-    /** Returns the command whose name the words start with. */
+    /** Returns the command with the longest name that the words start with. */
     Optional<Command> find(List<String> words) {
         return commands.stream()
                 .filter(command -> {
@@ -133,6 +134,6 @@ final class CommandLine {
                     return words.size() >= name.size()
                             && words.subList(0, name.size()).equals(name);
                 })
-                .findFirst();
+                .max(Comparator.comparingInt(command -> command.name().length()));
     }
 }

@@ -104,7 +104,8 @@ final class Completion {
                 .count();
         List<String> arguments = command.argumentNames();
         if (position >= arguments.size()) {
-            return Stream.empty();
+            // A command such as 'nodes' is also a group.
+            return names(commands, before);
         }
         String argument = arguments.get(position).replaceAll("[\\[\\]]", "");
         return values(argument, argument.indexOf('|') < 0 ? List.of() : List.of(argument.split("\\|")), last, call);
@@ -133,6 +134,7 @@ final class Completion {
                         : call.api().all(Api.path("v2", "tenants", last.substring(0, slash), "dbs")).stream()
                                 .map(database -> database.at("tenant/name").text());
             }
+            case "NODE" -> NodeCommands.nodes(call).stream().map(node -> node.get("name").text());
             case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };

@@ -30,6 +30,7 @@ public final class Main {
     static List<Command> commands() {
         return Stream.of(
                         ServerCommands.all().stream(),
+                        NodeCommands.all().stream(),
                         TenantCommands.all().stream(),
                         DatabaseCommands.all().stream(),
                         Stream.of(Dsn.command()),

@@ -23,22 +23,6 @@ final class ServerCommands {
                         .option("--timeout TIME", "The time limit of --wait (default: 60s).")
                         .examples("", "--wait --timeout 2m"),
                 Command.of(
-                                "nodes",
-                                "",
-                                "List the nodes with their state, roles and version.",
-                                call -> call.output()
-                                        .list(
-                                                call.api()
-                                                        .get("/v2/nodes")
-                                                        .get("items")
-                                                        .items(),
-                                                "NAME=name",
-                                                "STATE=state",
-                                                "ROLES=roles",
-                                                "ADDRESS=address",
-                                                "VERSION=version"))
-                        .examples(""),
-                Command.of(
                                 "console",
                                 "",
                                 "Print the address of the web Console.",

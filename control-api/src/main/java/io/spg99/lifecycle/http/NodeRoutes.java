@@ -6,9 +6,12 @@ import io.spg99.lifecycle.catalog.NodeTokens.Verdict;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.NodeAdmission.Applicant;
 import io.spg99.lifecycle.http.NodeAdmission.Papers;
 import io.spg99.lifecycle.http.NodeAdmission.UnusableRequest;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -21,12 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.HttpMethod;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * How other machines become nodes of this platform.
+ * Lists, drains and removes the nodes of this platform, and lets other machines join it.
  *
  * <pre>
  * administrator                 API                      the other machine
@@ -80,7 +84,39 @@ final class NodeRoutes {
                         .body(List.of("roles", "expires_at")),
                 Route.of(HttpMethods.POST, "/v2/nodes", this::join)
                         .open()
-                        .body(List.of("token", "roles", "host", "gateway_host", "requests")));
+                        .body(List.of("token", "roles", "host", "gateway_host", "requests")),
+                change(HttpMethods.POST, "/v2/nodes/{node}/drain", Change.DRAIN),
+                change(HttpMethods.POST, "/v2/nodes/{node}/undrain", Change.UNDRAIN),
+                change(HttpMethods.DELETE, "/v2/nodes/{node}", Change.REMOVE));
+    }
+
+    private Route change(HttpMethod method, String pattern, Change change) {
+        return Route.of(method, pattern, request -> change(request, change))
+                .accountWide()
+                .needs(Permission.values());
+    }
+
+    private CompletionStage<HttpResponse> change(ApiRequest request, Change change) {
+        requireGlobalKey(request);
+        // Unlike the names of tenants, that of a node may have any characters.
+        String name = URLDecoder.decode(request.path("node").replace("+", "%2B"), StandardCharsets.UTF_8);
+        return nodes.change(name, change).thenApply(outcome -> switch (outcome) {
+            case ClusterNodes.Changed changed ->
+                Responses.json(change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed.node());
+            case ClusterNodes.NoSuchNode none ->
+                throw ApiError.notFound("there is no node with this name: GET /v2/nodes lists the nodes");
+            case ClusterNodes.Refused refused -> throw ApiError.conflict(refused.reason());
+            case ClusterNodes.Failed failed -> throw ApiError.unavailable(failed.reason());
+        });
+    }
+
+    private static void requireGlobalKey(ApiRequest request) {
+        // Only the early API has requests without a key here: they have shown the node's secret.
+        if (request.caller().filter(key -> key.scope() != Scope.GLOBAL).isPresent()) {
+            throw ApiError.forbidden(
+                    "only a global API key can manage nodes: use one with scope global",
+                    Map.of("scope", request.key().scope().word()));
+        }
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -93,13 +129,8 @@ final class NodeRoutes {
 
     /** Who has it may become a control node, which sees everything: so only those make one who do. */
     private CompletionStage<HttpResponse> createToken(ApiRequest request) {
-        // Only the early API has requests without a key here: they have shown the node's secret.
+        requireGlobalKey(request);
         Optional<ApiKey> key = request.caller();
-        if (key.isPresent() && key.get().scope() != Scope.GLOBAL) {
-            throw ApiError.forbidden(
-                    "only a global API key can manage nodes: use one with scope global",
-                    Map.of("scope", request.key().scope().word()));
-        }
         Set<String> allowed = roles(request.body());
         Instant now = Instant.now();
         Instant expiresAt = request.body().time("expires_at").orElse(now.plus(DEFAULT_LIFE));

@@ -64,6 +64,7 @@ final class OperationLog {
                         ? Optional.empty()
                         : Optional.ofNullable(request.path().get("database"))
                                 .or(() -> Optional.ofNullable(request.path().get("key")))
+                                .or(() -> Optional.ofNullable(request.path().get("node")))
                                 .or(() -> sent),
                 request.key().name(),
                 request.fromConsole() ? "console" : "api",

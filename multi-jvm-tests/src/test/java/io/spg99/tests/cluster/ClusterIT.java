@@ -297,6 +297,15 @@ class ClusterIT {
         }
     }
 
+    private String state(String node) {
+        for (JsonNode listed : cluster.api(1).get("/v2/nodes").body().path("items")) {
+            if (listed.path("name").asText().equals(node)) {
+                return listed.path("state").asText();
+            }
+        }
+        throw new AssertionError(node + " is not listed");
+    }
+
     /** As while its machine is moved to other hardware: the others go on without it, and it joins again. */
     @Test
     @Order(4)
@@ -306,14 +315,12 @@ class ClusterIT {
             cluster.machines().freeze(MachineCluster.GATEWAY);
             Awaitility.await(name + " is excluded")
                     .atMost(Duration.ofMinutes(1))
-                    .until(() ->
-                            !cluster.api(1).get("/v2/nodes").body().toString().contains('"' + name + '"'));
+                    .until(() -> state(name).equals("down"));
             cluster.machines().thaw(MachineCluster.GATEWAY);
             ledger.awaitProgress(20);
             Awaitility.await(name + " is a member again")
                     .atMost(Duration.ofMinutes(1))
-                    .until(() ->
-                            cluster.api(1).get("/v2/nodes").body().toString().contains('"' + name + '"'));
+                    .until(() -> state(name).equals("up"));
             cluster.awaitAllReady();
             ledger.awaitProgress(50);
             ledger.stop();

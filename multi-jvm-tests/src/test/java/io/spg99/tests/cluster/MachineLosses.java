@@ -230,14 +230,12 @@ final class MachineLosses {
     private static Map<String, String> allUpBut(int alone) {
         Map<String, String> states = new TreeMap<>();
         for (int machine = 1; machine <= MachineCluster.ALL; machine++) {
-            if (machine != alone) {
-                states.put("m" + machine, "up");
-            }
+            states.put("m" + machine, machine == alone ? "down" : "up");
         }
         return states;
     }
 
-    /** Of all members, as a control node sees them. */
+    /** Of all nodes, as a control node sees them. */
     private Map<String, String> states(int asked) {
         // Whoever has given up its membership is started again.
         cluster.nodes().forEach(ClusterNodeProcess::isReady);

@@ -1,0 +1,146 @@
+package io.spg99.client;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** {@code spg99 nodes}: lists, drains and removes the nodes of a cluster. */
+final class NodeCommands {
+
+    private static final String[] COLUMNS = {
+        "NAME=name",
+        "STATE=state",
+        "ROLES=roles",
+        "ADDRESS=address",
+        "VERSION=version",
+        "DATABASES=databases",
+        "DRAINED=drained",
+        "SINCE=since"
+    };
+
+    /** The states of a node that is not a member of the cluster. */
+    private static final Set<String> OFF = Set.of("stopped", "down");
+
+    /** The states that normally end within seconds, in one of {@link #OFF}. */
+    private static final Set<String> ENDING = Set.of("leaving", "unreachable");
+
+    private NodeCommands() {}
+
+    static List<Command> all() {
+        return List.of(
+                Command.of(
+                                "nodes",
+                                "",
+                                "List the nodes with their state, roles and version.",
+                                call -> call.output().list(nodes(call), COLUMNS))
+                        .examples("", "drain db2", "undrain db2", "remove db3"),
+                Watch.always(Command.of(
+                                "nodes drain",
+                                "NODE",
+                                "Move all databases away from a node, and give it no new ones.",
+                                NodeCommands::drain))
+                        .examples("db2"),
+                Command.of("nodes undrain", "NODE", "Let a drained node take databases again.", NodeCommands::undrain)
+                        .examples("db2"),
+                Command.of(
+                                "nodes remove",
+                                "NODE",
+                                "Remove a stopped or lost node, and revoke its certificates.",
+                                NodeCommands::remove)
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .option("--timeout TIME", "How long to wait for a node that is leaving (default: 60s).")
+                        .examples("db3"));
+    }
+
+    static List<Json> nodes(Call call) {
+        return call.api().get("/v2/nodes").get("items").items();
+    }
+
+    private static void drain(Call call) {
+        String name = call.argument(0);
+        find(call);
+        Json accepted = call.api().post(path(call) + "/drain", Json.NULL);
+        AtomicReference<String> said = new AtomicReference<>("");
+        Json node = Watch.until(call, name, accepted, () -> Optional.of(find(call)), found -> {
+                    Json now = found.orElseThrow();
+                    if (!now.get("drained").isTrue()) {
+                        throw Failure.failed(name + " was undrained during the wait");
+                    }
+                    String progress = progress(now);
+                    if (!progress.equals(said.getAndSet(progress))) {
+                        call.caller().say(name + " is " + progress + ".");
+                    }
+                    return state(now).equals("drained") || OFF.contains(state(now));
+                })
+                .orElseThrow();
+        call.output().one(node);
+    }
+
+    private static String progress(Json node) {
+        if (OFF.contains(state(node))) {
+            return state(node) + ", and takes no databases when it is back";
+        }
+        long left = node.get("databases").isNull() ? 0 : (long) node.get("databases").number();
+        return left == 0 ? state(node) : "%s: %d database%s left".formatted(state(node), left, left == 1 ? "" : "s");
+    }
+
+    private static void undrain(Call call) {
+        find(call);
+        call.output().one(call.api().post(path(call) + "/undrain", Json.NULL));
+    }
+
+    private static void remove(Call call) {
+        String name = call.argument(0);
+        Json node = Watch.until(
+                        call,
+                        name,
+                        Json.NULL,
+                        () -> Optional.of(find(call)),
+                        found -> !ENDING.contains(state(found.orElseThrow())))
+                .orElseThrow();
+        if (!OFF.contains(state(node))) {
+            throw Failure.failed("%s is %s: stop it first".formatted(name, state(node)));
+        }
+        call.confirm("Remove node %s from %s? Its certificates stop working."
+                .formatted(name, call.api().server().url()));
+        call.output().one(call.api().call("DELETE", path(call), Json.NULL));
+        call.caller().say(name + " was removed.");
+        List<String> roles = node.get("roles").items().stream().map(Json::text).toList();
+        if (roles.contains("control")) {
+            call.caller()
+                    .say("Unless a new node takes its address, delete %s from cluster.seeds on all machines."
+                            .formatted(node.get("address").text()));
+            call.caller()
+                    .say("Its disk has the CA's key, the master key and the bootstrap API key. Unless that disk was"
+                            + " erased, replace them: see 'spg99 rotate --help' and 'spg99 key --help'.");
+        }
+        if (roles.contains("safekeeper")) {
+            call.caller()
+                    .say("Replace its Safekeeper: join a machine with the same safekeeper.id. Until then, commits"
+                            + " stop if another Safekeeper fails.");
+        }
+    }
+
+    /** @throws Failure if there is no such node */
+    private static Json find(Call call) {
+        List<Json> nodes = nodes(call);
+        return nodes.stream()
+                .filter(node -> node.get("name").text().equals(call.argument(0)))
+                .findFirst()
+                .orElseThrow(() -> Failure.failed("there is no node '%s'; the nodes are %s"
+                        .formatted(
+                                call.argument(0),
+                                Cells.some(nodes.stream()
+                                        .map(node -> node.get("name").text())
+                                        .toList()))));
+    }
+
+    private static String state(Json node) {
+        return node.get("state").text();
+    }
+
+    private static String path(Call call) {
+        return Api.path("v2", "nodes", call.argument(0));
+    }
+}

@@ -14,7 +14,6 @@ import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.metrics.Meter;
-import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +45,7 @@ final class ControlRole {
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     private final NodeHealth health;
+    private final NodeList nodes;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
     private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
@@ -59,11 +59,12 @@ final class ControlRole {
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
 
-    ControlRole(NodeContext node, NodeHealth health) {
+    ControlRole(NodeContext node, NodeHealth health, NodeList nodes) {
         this.node = node;
         this.settings = node.settings();
         this.system = node.system();
         this.health = health;
+        this.nodes = nodes;
     }
 
     /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
@@ -74,7 +75,7 @@ final class ControlRole {
                         Files.readString(node.pki().caCertificate()),
                         new Secrets(new SecureRandom()),
                         admission(),
-                        new NodeList(system),
+                        nodes,
                         earlyTokens,
                         AdminAccess.requiresCatalog(settings.data())
                                 ? ""
@@ -103,7 +104,7 @@ final class ControlRole {
                         this::gatewayAddress,
                         Files.readString(node.pki().caCertificate()),
                         admission(),
-                        new NodeList(system),
+                        nodes,
                         usage,
                         Optional.of(settings.secrets().apiMark()),
                         new GatedHistories(databases, gate)));
@@ -186,7 +187,7 @@ final class ControlRole {
         TlsIdentity generated = node.pki().gatewayServer(settings.externalHosts());
         Optional<OperatorCertificate> operators = OperatorCertificate.of(node.config());
         if (operators.isEmpty()) {
-            return IdentitySocketFactory.context(generated);
+            return new ApiCertificates(generated).context();
         }
         ApiCertificates certificates =
                 new ApiCertificates(generated, operators.get().refresh());

@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -16,6 +17,9 @@ import java.util.concurrent.CompletionStage;
  * That salt never changes: see {@link Tenants#rotate}.
  */
 public final class BranchPasswords {
+
+    static final SealedColumn SEALED = new SealedColumn(
+            "catalog.branch_password", "sealed_password", List.of("database_id"), row -> place(row.getFirst()));
 
     private final Sql sql;
     private final MasterKey masterKey;
@@ -46,7 +50,8 @@ public final class BranchPasswords {
                 try (ResultSet rows = select.executeQuery()) {
                     return rows.next()
                             ? Optional.of(new Credentials(
-                                    database.roleName(), masterKey.open(rows.getBytes(1), place(database))))
+                                    database.roleName(),
+                                    masterKey.open(rows.getBytes(1), place(database.databaseId()))))
                             : Optional.<Credentials>empty();
                 }
             }
@@ -71,7 +76,7 @@ public final class BranchPasswords {
         }
         String password = secrets.password();
         try (PreparedStatement write = connection.prepareStatement(command)) {
-            write.setBytes(1, masterKey.seal(password, place(branch)));
+            write.setBytes(1, masterKey.seal(connection, password, place(branch.databaseId())));
             write.setString(2, ofTenant.get().withPassword(password).toStored());
             write.setString(3, branch.databaseId());
             return write.executeUpdate() == 0
@@ -80,7 +85,7 @@ public final class BranchPasswords {
         }
     }
 
-    private static String place(DatabaseSpec branch) {
-        return "branch/" + branch.databaseId();
+    private static String place(String databaseId) {
+        return "branch/" + databaseId;
     }
 }

@@ -28,6 +28,7 @@ public final class Catalog implements AutoCloseable {
     private final DatabaseSearch search;
     private final KeptAnswers answers;
     private final BrowserLogins browsers;
+    private final PlatformKeyRows platformKeys;
     private final UsageRows usage;
     private final MeterRows metrics;
     private final NodeTokens nodeTokens;
@@ -46,6 +47,7 @@ public final class Catalog implements AutoCloseable {
         this.search = new DatabaseSearch(sql);
         this.answers = new KeptAnswers(sql, masterKey, clock);
         this.browsers = new BrowserLogins(sql, masterKey, secrets, clock);
+        this.platformKeys = new PlatformKeyRows(sql, masterKey);
         this.usage = new UsageRows(sql, clock);
         this.metrics = new MeterRows(sql, usage, clock);
         this.nodeTokens = new NodeTokenRows(sql, clock);
@@ -148,6 +150,10 @@ public final class Catalog implements AutoCloseable {
 
     public BrowserLogins browsers() {
         return browsers;
+    }
+
+    public PlatformKeyRows platformKeys() {
+        return platformKeys;
     }
 
     public UsageRows usage() {

@@ -9,6 +9,7 @@ import java.sql.Types;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,12 @@ public final class KeptAnswers {
 
         record Answered(int status, String body) implements Begun {}
     }
+
+    static final SealedColumn SEALED = new SealedColumn(
+            "catalog.answer",
+            "sealed_body",
+            List.of("key_id", "idempotency_key"),
+            row -> place(row.get(0), row.get(1)));
 
     private final Sql sql;
     private final MasterKey masterKey;
@@ -112,7 +119,7 @@ public final class KeptAnswers {
                 }
                 byte[] body = row.getBytes(3);
                 if (body != null) {
-                    return new Begun.Answered(row.getInt(2), masterKey.open(body, place(key, idempotencyKey)));
+                    return new Begun.Answered(row.getInt(2), masterKey.open(body, place(key.id(), idempotencyKey)));
                 }
                 return row.getTimestamp(4).toInstant().isBefore(runningSince)
                         ? new Begun.Unanswered()
@@ -121,8 +128,8 @@ public final class KeptAnswers {
         }
     }
 
-    private static String place(ApiKey key, String idempotencyKey) {
-        return key.id() + " " + idempotencyKey;
+    private static String place(String keyId, String idempotencyKey) {
+        return keyId + " " + idempotencyKey;
     }
 
     public CompletionStage<Done> finish(ApiKey key, String idempotencyKey, int status, String body) {
@@ -130,7 +137,7 @@ public final class KeptAnswers {
             try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.answer"
                     + " SET status = ?, sealed_body = ? WHERE key_id = ? AND idempotency_key = ?")) {
                 update.setInt(1, status);
-                update.setBytes(2, masterKey.seal(body, place(key, idempotencyKey)));
+                update.setBytes(2, masterKey.seal(connection, body, place(key.id(), idempotencyKey)));
                 update.setString(3, key.id());
                 update.setString(4, idempotencyKey);
                 update.executeUpdate();

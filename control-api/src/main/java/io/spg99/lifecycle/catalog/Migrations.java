@@ -65,6 +65,7 @@ final class Migrations {
                     statement.execute(script("history.sql"));
                     statement.execute(script("revoked-keys.sql"));
                     statement.execute(script("allowed-addresses.sql"));
+                    statement.execute(script("platform-keys.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -18,6 +18,9 @@ public final class Tenants {
 
     private static final String COLUMNS = "id, name, pg_user, deleting, created_at";
 
+    static final SealedColumn SEALED =
+            new SealedColumn("catalog.tenant", "sealed_password", List.of("id"), List::getFirst);
+
     private final Sql sql;
     private final MasterKey masterKey;
     private final Secrets secrets;
@@ -51,7 +54,7 @@ public final class Tenants {
             insert.setString(2, Account.ONLY);
             insert.setString(3, tenant.name());
             insert.setString(4, tenant.pgUser());
-            insert.setBytes(5, masterKey.seal(password, tenant.id()));
+            insert.setBytes(5, masterKey.seal(connection, password, tenant.id()));
             insert.setString(6, Secrets.verifier(password, secrets.salt()));
             insert.setTimestamp(7, Timestamp.from(tenant.createdAt()));
             insert.executeUpdate();
@@ -153,7 +156,7 @@ public final class Tenants {
                     }
                     try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.tenant"
                             + " SET sealed_password = ?, verifier = ? WHERE id = ? RETURNING pg_user")) {
-                        update.setBytes(1, masterKey.seal(password, tenantId));
+                        update.setBytes(1, masterKey.seal(connection, password, tenantId));
                         update.setString(2, before.get().withPassword(password).toStored());
                         update.setString(3, tenantId);
                         try (ResultSet rows = update.executeQuery()) {

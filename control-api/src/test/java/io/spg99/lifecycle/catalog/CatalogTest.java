@@ -31,19 +31,25 @@ import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.pekko.Done;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -422,6 +428,94 @@ class CatalogTest {
         return proven.equals(login.verifier())
                 || login.databases().values().stream()
                         .anyMatch(any -> any.verifier().equals(Optional.of(proven)));
+    }
+
+    @Test
+    void whenTheMasterKeyIsReplaced_thenEverySecretOpensWithTheNewKeyAlone() throws SQLException {
+        NewTenant made = get(catalog.tenants().create("demo"));
+        get(catalog.databases().add(spec(made.tenant(), "app")));
+        DatabaseSpec branch = addBranch(made.tenant(), "preview");
+        Optional<Credentials> ofBranch = get(catalog.branchPasswords().find(branch));
+        String secret = new Secrets(RANDOM).apiKey();
+        get(catalog.apiKeys().ensure("bootstrap", secret));
+        ApiKey caller = get(catalog.apiKeys().find(secret)).orElseThrow();
+        for (String request : List.of("answered", "running")) {
+            get(catalog.answers().begin(caller, request, "POST"));
+        }
+        get(catalog.answers().finish(caller, "answered", 201, "password"));
+        byte[] next = RANDOM.generateSeed(MasterKey.BYTES);
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            // More than a batch of values that no key opens, before the one that counts.
+            statement.execute(
+                    ("INSERT INTO catalog.answer SELECT key_id, n::text, request, begun_at, status, sealed_body"
+                                    + " FROM catalog.answer, generate_series(0, %d) n WHERE status = 201")
+                            .formatted(SealedColumn.BATCH));
+        }
+        MasterKey keys = catalog.platformKeys().masterKey();
+        keys.hold(List.of(key, next));
+
+        get(catalog.platformKeys().replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next)));
+        NewTenant later = get(catalog.tenants().create("later"));
+
+        keys.hold(List.of(key));
+        assertInstanceOf(IllegalStateException.class, failure(catalog.tenants().create("stale")));
+        assertInstanceOf(CatalogConflict.class, failure(catalog.platformKeys().replaceMasterKey("third", "fourth")));
+        keys.hold(List.of(next));
+        for (NewTenant tenant : List.of(made, later)) {
+            assertEquals(
+                    Optional.of(tenant.credentials()),
+                    get(catalog.tenants().credentials(tenant.tenant().id())));
+        }
+        assertEquals(ofBranch, get(catalog.branchPasswords().find(branch)));
+        assertEquals(
+                new KeptAnswers.Begun.Answered(201, "password"),
+                get(catalog.answers().begin(caller, "answered", "POST")));
+    }
+
+    @Test
+    void aRotationWaitsForATransactionThatHasSealedWithTheOldKey() throws SQLException {
+        String tenant = get(catalog.tenants().create("demo")).tenant().id();
+        byte[] next = RANDOM.generateSeed(MasterKey.BYTES);
+        MasterKey keys = catalog.platformKeys().masterKey();
+        keys.hold(List.of(key, next));
+        try (Connection slow = DriverManager.getConnection(url, "postgres", "");
+                PreparedStatement waiting = slow.prepareStatement("SELECT FROM pg_locks WHERE NOT granted AND database"
+                        + " = (SELECT oid FROM pg_database WHERE datname = current_database())");
+                PreparedStatement store = slow.prepareStatement("UPDATE catalog.tenant SET sealed_password = ?")) {
+            slow.setAutoCommit(false);
+            store.setBytes(1, keys.seal(slow, "late", tenant));
+            CompletionStage<?> rotating =
+                    catalog.platformKeys().replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next));
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> waiting.executeQuery().next());
+            store.executeUpdate();
+            slow.commit();
+            get(rotating);
+        }
+
+        keys.hold(List.of(next));
+        assertEquals(
+                "late", get(catalog.tenants().credentials(tenant)).orElseThrow().password());
+    }
+
+    @Test
+    void aRotationKnowsEverySealedColumn() throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT table_name, column_name FROM information_schema.columns"
+                        + " WHERE table_schema = 'catalog' AND column_name LIKE 'sealed%'")) {
+            Set<String> found = new HashSet<>();
+            while (rows.next()) {
+                found.add("catalog." + rows.getString(1) + "." + rows.getString(2));
+            }
+            assertEquals(
+                    found,
+                    PlatformKeyRows.SEALED.stream()
+                            .map(known -> known.table() + "." + known.column())
+                            .collect(Collectors.toSet()));
+        }
     }
 
     @Test

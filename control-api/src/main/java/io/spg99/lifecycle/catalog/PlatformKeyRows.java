@@ -1,0 +1,128 @@
+package io.spg99.lifecycle.catalog;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/**
+ * Records which master key and which CA the platform has, by their fingerprints. The record of the master key decides
+ * which key seals: each transaction that seals reads it under a shared lock, and a rotation changes it under the
+ * exclusive lock. So no secret is stored under the old key after that change, whatever a node believes.
+ */
+public final class PlatformKeyRows {
+
+    static final List<SealedColumn> SEALED = List.of(Tenants.SEALED, BranchPasswords.SEALED, KeptAnswers.SEALED);
+
+    /** Key of the advisory lock: "spg99key" in ASCII. */
+    private static final long LOCK = 0x73706739396b6579L;
+
+    private static final String MASTER_KEY = "master";
+    private static final String CA = "ca";
+
+    /** Each is empty if that key was never rotated. */
+    public record Fingerprints(Optional<String> masterKey, Optional<String> ca) {}
+
+    private final Sql sql;
+    private final MasterKey masterKey;
+
+    PlatformKeyRows(Sql sql, MasterKey masterKey) {
+        this.sql = sql;
+        this.masterKey = masterKey;
+    }
+
+    /** Returns the keys with which this catalog seals and opens. */
+    public MasterKey masterKey() {
+        return masterKey;
+    }
+
+    public CompletionStage<Fingerprints> fingerprints() {
+        return sql.transaction(PlatformKeyRows::fingerprints);
+    }
+
+    /** Also reads the catalog of an earlier release, which lacks the table. */
+    public static Fingerprints fingerprints(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet table = statement.executeQuery("SELECT to_regclass('catalog.platform_key') IS NOT NULL")) {
+            return table.next() && table.getBoolean(1)
+                    ? new Fingerprints(read(connection, MASTER_KEY), read(connection, CA))
+                    : new Fingerprints(Optional.empty(), Optional.empty());
+        }
+    }
+
+    /** Returns the fingerprint of the key that seals. It cannot change before the caller's transaction ends. */
+    static Optional<String> lockMasterKey(Connection connection) throws SQLException {
+        lock(connection, "pg_advisory_xact_lock_shared");
+        return read(connection, MASTER_KEY);
+    }
+
+    /**
+     * Makes the new master key the one that seals, and seals every stored secret with it. Repeating it is harmless.
+     * Fails with {@link CatalogConflict} if the catalog has a third key.
+     */
+    public CompletionStage<Done> replaceMasterKey(String old, String next) {
+        CompletionStage<Done> done = sql.transaction(connection -> {
+            lock(connection, "pg_advisory_xact_lock");
+            if (!List.of(old, next).contains(read(connection, MASTER_KEY).orElse(old))) {
+                throw new CatalogConflict("another rotation has replaced the master key: see 'spg99 rotate status'");
+            }
+            return write(connection, MASTER_KEY, next);
+        });
+        for (SealedColumn column : SEALED) {
+            done = done.thenCompose(before -> reseal(column, column.start(), next));
+        }
+        return done;
+    }
+
+    private CompletionStage<Done> reseal(SealedColumn column, List<String> after, String fingerprint) {
+        return sql.transaction(connection -> column.reseal(connection, after, masterKey, fingerprint))
+                .thenCompose(last -> last.map(row -> reseal(column, row, fingerprint))
+                        .orElseGet(() -> CompletableFuture.completedStage(Done.getInstance())));
+    }
+
+    public CompletionStage<Done> replaceCa(String next) {
+        return sql.transaction(connection -> write(connection, CA, next));
+    }
+
+    /** Records both keys whatever the catalog had. Secrets that were sealed with another key stay unreadable. */
+    public CompletionStage<Done> overwrite(String masterKeyFingerprint, String caFingerprint) {
+        return sql.transaction(connection -> {
+            lock(connection, "pg_advisory_xact_lock");
+            write(connection, MASTER_KEY, masterKeyFingerprint);
+            return write(connection, CA, caFingerprint);
+        });
+    }
+
+    /** A statement of its own, so that the next one sees what was committed while this one waited. */
+    private static void lock(Connection connection, String function) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SELECT " + function + "(" + LOCK + ")");
+        }
+    }
+
+    private static Optional<String> read(Connection connection, String kind) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT fingerprint FROM catalog.platform_key WHERE kind = ?")) {
+            select.setString(1, kind);
+            try (ResultSet row = select.executeQuery()) {
+                return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
+            }
+        }
+    }
+
+    private static Done write(Connection connection, String kind, String fingerprint) throws SQLException {
+        try (PreparedStatement upsert = connection.prepareStatement("INSERT INTO catalog.platform_key VALUES (?, ?)"
+                + " ON CONFLICT (kind) DO UPDATE SET fingerprint = excluded.fingerprint")) {
+            upsert.setString(1, kind);
+            upsert.setString(2, fingerprint);
+            upsert.executeUpdate();
+            return Done.getInstance();
+        }
+    }
+}

@@ -1,0 +1,86 @@
+package io.spg99.lifecycle.catalog;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * A column whose values are sealed with the master key.
+ *
+ * @param primaryKey the table's key columns, all of type text
+ * @param place returns the place that a value was sealed for, from the primary key of its row
+ */
+record SealedColumn(String table, String column, List<String> primaryKey, Function<List<String>, String> place) {
+
+    /** Rows of one transaction. It is short, because it holds their locks. */
+    static final int BATCH = 200;
+
+    /** Rows in memory at once. A kept answer can have megabytes. */
+    private static final int FETCH = 8;
+
+    /** Returns a primary key that sorts before that of every row. */
+    List<String> start() {
+        return Collections.nCopies(primaryKey.size(), "");
+    }
+
+    /**
+     * Seals one batch of values with the key of that fingerprint. A value that no key opens is left as it is.
+     *
+     * @return the primary key of the batch's last row; empty if no row follows {@code after}
+     */
+    Optional<List<String>> reseal(Connection connection, List<String> after, MasterKey masterKey, String fingerprint)
+            throws SQLException {
+        String key = String.join(", ", primaryKey);
+        String marks = String.join(", ", Collections.nCopies(primaryKey.size(), "?"));
+        try (Statement settings = connection.createStatement();
+                PreparedStatement select = connection.prepareStatement(
+                        "SELECT %1$s, %2$s FROM %3$s WHERE (%1$s) > (%4$s) AND %2$s IS NOT NULL ORDER BY %1$s LIMIT %5$d"
+                                .formatted(key, column, table, marks, BATCH));
+                // A value that has changed meanwhile was sealed with the new key.
+                PreparedStatement update =
+                        connection.prepareStatement("UPDATE %1$s SET %2$s = ? WHERE %2$s = ? AND (%3$s) = (%4$s)"
+                                .formatted(table, column, key, marks))) {
+            // Below deadlock_timeout, so that in a deadlock this transaction fails and not a user's.
+            settings.execute("SET LOCAL lock_timeout = '500ms'");
+            bind(select, 1, after);
+            select.setFetchSize(FETCH);
+            Optional<List<String>> last = Optional.empty();
+            try (ResultSet rows = select.executeQuery()) {
+                while (rows.next()) {
+                    List<String> row = keyOf(rows);
+                    byte[] sealed = rows.getBytes(column);
+                    Optional<byte[]> resealed = masterKey.reseal(sealed, place.apply(row), fingerprint);
+                    if (resealed.isPresent()) {
+                        update.setBytes(1, resealed.get());
+                        update.setBytes(2, sealed);
+                        bind(update, 3, row);
+                        update.executeUpdate();
+                    }
+                    last = Optional.of(row);
+                }
+            }
+            return last;
+        }
+    }
+
+    private List<String> keyOf(ResultSet row) throws SQLException {
+        List<String> values = new ArrayList<>();
+        for (String name : primaryKey) {
+            values.add(row.getString(name));
+        }
+        return values;
+    }
+
+    private static void bind(PreparedStatement statement, int first, List<String> values) throws SQLException {
+        for (int i = 0; i < values.size(); i++) {
+            statement.setString(first + i, values.get(i));
+        }
+    }
+}

@@ -371,7 +371,8 @@ final class Api {
                 "TLS handshake failed: " + tls.getMessage()
                         + (server.apiCa().isEmpty()
                                 ? "; to trust the platform's own CA, run 'spg99 login URL --ca FILE'"
-                                : "");
+                                : "; if the platform's CA was rotated, put the new one into "
+                                        + server.apiCa().get());
             default -> e.getMessage() == null ? e.toString() : e.getMessage();
         };
         return Failure.unavailable("%s (from %s): %s%s"

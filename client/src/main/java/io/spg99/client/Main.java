@@ -39,6 +39,7 @@ public final class Main {
                         MonitoringCommands.all().stream(),
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),
+                        RotateCommands.all().stream(),
                         Stream.of(ApplyCommand.command()),
                         ProfileCommands.all().stream(),
                         Stream.of(Completion.command(), Completion.candidates()))

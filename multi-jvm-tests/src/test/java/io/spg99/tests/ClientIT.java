@@ -76,6 +76,7 @@ class ClientIT {
             "key revoke KEY --yes O",
             "key recover T O",
             "token create --roles gateway O",
+            "rotate status O",
             "apply -f wanted.yaml O",
             "login URL --key-file key --name T O",
             "profile list O",
@@ -161,6 +162,8 @@ class ClientIT {
             listed.add(names.group(1));
         }
         listed.removeAll(Set.of("pgbench", "pg_dump"));
+        // It would disturb the other tests of this platform. The cluster test runs it.
+        listed.remove("rotate ca");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

@@ -57,6 +57,9 @@ final class RecoverCommand implements Callable<Integer> {
     @Option(names = "--force", description = "Recover although the platform seems to be running.")
     private boolean force;
 
+    @Option(names = "--outdated-keys", description = "Go on although a key was rotated after the key file was saved.")
+    private boolean outdatedKeys;
+
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -66,7 +69,8 @@ final class RecoverCommand implements Callable<Integer> {
             throw new UserError("there is no terminal to ask for confirmation: add --yes to recover, or --check to"
                     + " change nothing");
         }
-        Recovery recovery = Recovery.open(options.site(), keys, options.passphrase(), replay, this::say);
+        Recovery opened = Recovery.open(options.site(), keys, options.passphrase(), replay, this::say);
+        Recovery recovery = outdatedKeys ? opened.withOutdatedKeys() : opened;
         boolean complete = check ? recovery.check() : recovery.recover(force, this::confirm);
         return complete ? 0 : 1;
     }

@@ -7,6 +7,7 @@ import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.NodeRecordsFile;
+import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +47,7 @@ import java.util.stream.Stream;
 public final class DataDirectory implements AutoCloseable {
 
     /** The secret that encrypts tenants' passwords. */
-    public static final String MASTER_KEY = "master.key";
+    public static final String MASTER_KEY = MasterKeyFiles.CURRENT;
 
     public static final String API_KEY = "api.key";
 

@@ -13,8 +13,9 @@ import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.rotation.MasterKeyFiles;
+import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.cluster.system.CarryOver;
-import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.lifecycle.model.IdleTimeout;
@@ -172,7 +173,7 @@ public final class DevPlatform {
                 });
                 // Meanwhile: the first cluster takes longest.
                 PlatformPki pki = PlatformPki.open(directory.pki(), Clock.systemUTC());
-                byte[] masterKey = directory.secret(DataDirectory.MASTER_KEY, 32);
+                StoredMasterKey masterKey = new MasterKeyFiles(directory.root()).open();
                 NodeSettings settings = new NodeSettings(
                         "dev",
                         member(),
@@ -182,7 +183,7 @@ public final class DevPlatform {
                         new NodeSettings.Doors(
                                 options.httpPort(), options.gatewayPort(), HOST + ":" + options.gatewayPort(), 0),
                         options.idleTimeout(),
-                        new NodeSettings.Secrets(masterKey, apiKey, SystemTimeline.id(masterKey)));
+                        new NodeSettings.Secrets(masterKey.key(), apiKey, masterKey.platform()));
                 Node node = Node.start(
                         settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());

@@ -3,6 +3,7 @@ package io.spg99.cluster.doctor;
 import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.RoleIdentities;
+import io.spg99.cluster.pki.CaFiles;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.storage.tls.IdentityKeys;
@@ -45,9 +46,14 @@ record CertificateCheck(Target target, Clock clock) implements Check {
             return List.of(problem("this node has joined without the role control", JOIN));
         }
         IssuedIdentities identities = new IssuedIdentities(pki);
-        X509Certificate ca = read(identities.caCertificate());
+        List<X509Certificate> cas = new CaFiles(pki).certificates();
         List<Finding> findings = new ArrayList<>();
-        findings.add(validity("the CA's certificate", ca, "move the databases to a new platform before it expires"));
+        findings.add(validity("the CA's certificate", cas.getFirst(), "replace it with 'spg99 rotate ca'"));
+        if (cas.size() > 1) {
+            findings.add(warning(
+                    "the CA is being rotated, and the old one is still trusted",
+                    "take the next step that 'spg99 rotate status' names"));
+        }
         for (String name :
                 RoleIdentities.names(target.node().map(NodeFile::roles).orElse(Set.copyOf(Role.OF_NODES)))) {
             Path file = PlatformPki.files(pki, name).certificate();
@@ -56,7 +62,7 @@ record CertificateCheck(Target target, Clock clock) implements Check {
             if (Files.exists(file)) {
                 X509Certificate certificate = read(file);
                 findings.add(
-                        isSignedBy(ca, certificate)
+                        cas.stream().anyMatch(ca -> isSignedBy(ca, certificate))
                                 ? validity(what, certificate, renew)
                                 : problem(
                                         what + " was not issued by this platform's CA",

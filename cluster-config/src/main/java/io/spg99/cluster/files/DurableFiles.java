@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
 
 /**
  * Writes a node's own small files, such as keys and certificates, with the right permissions.
@@ -22,6 +24,13 @@ public final class DurableFiles {
     /** Writes a file that everybody may read (mode 0644). */
     public static void write(Path file, byte[] content) throws IOException {
         write(file, content, "rw-r--r--");
+    }
+
+    /** Puts a file in the place of another one in the same directory, atomically and durably. */
+    public static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        io.spg99.storage.file.DurableFiles.syncDirectory(
+                Objects.requireNonNull(to.toAbsolutePath().getParent()));
     }
 
     /** Makes a directory, and its parents, that its owner alone may enter (mode 0700). */

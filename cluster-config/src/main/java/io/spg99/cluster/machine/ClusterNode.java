@@ -10,10 +10,12 @@ import io.spg99.cluster.node.MemberSettings;
 import io.spg99.cluster.node.Node;
 import io.spg99.cluster.node.NodeSettings;
 import io.spg99.cluster.node.Role;
+import io.spg99.cluster.node.RoleIdentities;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.pki.PlatformPki;
-import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.cluster.rotation.MasterKeyFiles;
+import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -265,7 +267,7 @@ public final class ClusterNode {
     private Identities identities() throws IOException {
         return file.roles().contains(Role.CONTROL)
                 ? PlatformPki.open(directory.pki(), Clock.systemUTC())
-                : new IssuedIdentities(directory.pki());
+                : new IssuedIdentities(directory.pki()).repaired(RoleIdentities.names(file.roles()));
     }
 
     private NodeSettings settings() throws IOException {
@@ -291,8 +293,8 @@ public final class ClusterNode {
 
     private NodeSettings.Secrets secrets() throws IOException {
         if (file.roles().contains(Role.CONTROL)) {
-            byte[] masterKey = directory.secret(DataDirectory.MASTER_KEY, 32);
-            return new NodeSettings.Secrets(masterKey, directory.apiKey(), SystemTimeline.id(masterKey));
+            StoredMasterKey masterKey = new MasterKeyFiles(directory.root()).open();
+            return new NodeSettings.Secrets(masterKey.key(), directory.apiKey(), masterKey.platform());
         }
         // Nothing secret, but the same for all.
         byte[] id = directory.secret(SYSTEM_TIMELINE, 16);

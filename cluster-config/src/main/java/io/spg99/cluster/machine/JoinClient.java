@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -44,6 +45,8 @@ final class JoinClient {
 
     /** Certificates and keys of one node have a tenth of it. */
     private static final int MAX_ANSWER_BYTES = 256 * 1024;
+
+    private static final String IF_ROTATED = "If the CA was rotated after the token was created, create a new token";
 
     private final JoinToken token;
 
@@ -92,10 +95,11 @@ final class JoinClient {
 
     private String authority(String url) throws IOException {
         Answer answer = send(context(new AnyServer()), HttpRequest.newBuilder(URI.create(url + "/v2/ca.crt")));
-        if (answer.status() != 200 || !Pem.fingerprint(answer.text()).equals(token.fingerprint())) {
-            throw new UserError("%s is not the platform that issued this token: nothing was sent to it".formatted(url));
-        }
-        return answer.text();
+        // During a rotation there are two CAs. The token vouches for only one of them.
+        return Pem.find(answer.status() == 200 ? answer.text() : "", token.fingerprint())
+                .orElseThrow(
+                        () -> new UserError("%s is not the platform that issued this token: nothing was sent to it. %s"
+                                .formatted(url, IF_ROTATED)));
     }
 
     private static JsonNode join(String url, String authority, JsonNode application) throws IOException {
@@ -106,6 +110,8 @@ final class JoinClient {
                     HttpRequest.newBuilder(URI.create(url + "/v2/nodes"))
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString(application.toString())));
+        } catch (SSLHandshakeException e) {
+            throw new UserError("%s failed the TLS handshake (%s). %s".formatted(url, why(e), IF_ROTATED));
         } catch (IOException e) {
             throw new UserError("%s did not answer (%s): try again, and create a new token if this one is then refused"
                     .formatted(url, why(e)));

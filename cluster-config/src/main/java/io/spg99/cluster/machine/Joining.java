@@ -9,15 +9,14 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.AdminAccess;
 import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.RoleIdentities;
-import io.spg99.cluster.pki.IssuedIdentities;
-import io.spg99.cluster.pki.Pem;
+import io.spg99.cluster.pki.CaFiles;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.cluster.rotation.MasterKeyFiles;
+import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.lifecycle.http.JoinToken;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
@@ -58,9 +57,10 @@ public final class Joining {
     }
 
     private void join(JoinClient client, JoinToken token) throws IOException {
-        Path known = new IssuedIdentities(directory.pki()).caCertificate();
-        if (Files.exists(known) && !Pem.fingerprint(Files.readString(known)).equals(token.fingerprint())) {
-            throw new UserError("%s belongs to a node of another platform: name another directory with spg99.node.data"
+        if (PlatformPki.isIn(directory.pki())
+                && !new CaFiles(directory.pki()).trusted().contains(token.fingerprint())) {
+            throw new UserError(("%s belongs to a node of another platform, or to one that has missed a rotation of the"
+                            + " CA: name another directory with spg99.node.data")
                     .formatted(directory.root()));
         }
         Map<String, SigningRequest> requests = new TreeMap<>();
@@ -90,7 +90,7 @@ public final class Joining {
         directory.enterRecovery(papers.path("recovery").asInt());
         boolean isControl = file.roles().contains(Role.CONTROL);
         if (isControl) {
-            directory.keep(DataDirectory.MASTER_KEY, Base64.getDecoder().decode(text(papers, "master_key")));
+            new MasterKeyFiles(directory.root()).join(StoredMasterKey.parse(text(papers, "master_key")));
             directory.keepApiKey(text(papers, "api_key"));
             AdminAccess.requireCatalog(directory.root());
         }

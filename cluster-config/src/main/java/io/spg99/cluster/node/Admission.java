@@ -2,13 +2,14 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.cluster.rotation.MasterKeyFiles;
+import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.http.NodeAdmission;
 import io.spg99.storage.tls.FollowedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.security.PublicKey;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +31,7 @@ final class Admission implements NodeAdmission {
 
     private final PlatformPki authority;
     private final NodeSettings.Secrets secrets;
+    private final MasterKeyFiles masterKey;
     private final int recovery;
     private final Supplier<List<String>> urls;
     private final Executor blocking;
@@ -38,11 +40,13 @@ final class Admission implements NodeAdmission {
     Admission(
             PlatformPki authority,
             NodeSettings.Secrets secrets,
+            MasterKeyFiles masterKey,
             int recovery,
             Supplier<List<String>> urls,
             Executor blocking) {
         this.authority = authority;
         this.secrets = secrets;
+        this.masterKey = masterKey;
         this.recovery = recovery;
         this.urls = urls;
         this.blocking = blocking;
@@ -112,7 +116,11 @@ final class Admission implements NodeAdmission {
         }
     }
 
-    private Keys keys() {
-        return new Keys(authority.key(), Base64.getEncoder().encodeToString(secrets.masterKey()), secrets.apiKey());
+    private Keys keys() throws IOException {
+        if (masterKey.isRotating()) {
+            throw new KeyRotation.Refused(
+                    "the master key is being rotated: finish that with 'spg99 rotate master-key', and join again");
+        }
+        return new Keys(authority.key(), masterKey.current().text(), secrets.apiKey());
     }
 }

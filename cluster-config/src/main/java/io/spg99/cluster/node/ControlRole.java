@@ -2,9 +2,11 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.ApiCertificates;
 import io.spg99.cluster.pki.OperatorCertificate;
+import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
+import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.ShardedDatabases;
@@ -13,6 +15,7 @@ import io.spg99.lifecycle.http.ApiServices;
 import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
+import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -88,6 +91,7 @@ final class ControlRole {
     /** Serves the whole API, and takes over the port of the early API if that was started. */
     void start(Catalog catalog, ShardedDatabases databases, HistoryGate gate, Meter usage) throws IOException {
         this.catalog = catalog;
+        KeyRotation rotation = RotationPart.startControl(node, catalog, nodes);
         if (settings.member().tls().isPresent()) {
             AdminAccess.requireCatalog(settings.data());
         }
@@ -107,7 +111,8 @@ final class ControlRole {
                         nodes,
                         usage,
                         Optional.of(settings.secrets().apiMark()),
-                        new GatedHistories(databases, gate)));
+                        new GatedHistories(databases, gate),
+                        Optional.of(rotation)));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
     }
 
@@ -161,6 +166,11 @@ final class ControlRole {
                                 .thenCompose(entry ->
                                         entry.isPresent() ? opened.tenants().credentials(owner.id()) : none))
                         .orElse(none))
+                // After a recovery with an outdated key file, the platform must start so that passwords can be
+                // replaced.
+                .exceptionallyCompose(failure -> failure.getCause() instanceof MasterKey.Unreadable
+                        ? none
+                        : CompletableFuture.failedStage(failure))
                 .toCompletableFuture()
                 .join();
     }
@@ -205,6 +215,7 @@ final class ControlRole {
         return new Admission(
                 node.pki().authority().orElseThrow(),
                 settings.secrets(),
+                new MasterKeyFiles(settings.data()),
                 settings.member().recovery(),
                 this::apiUrls,
                 node.resources().blocking());

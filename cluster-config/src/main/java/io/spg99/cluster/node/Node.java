@@ -225,6 +225,7 @@ public final class Node {
                             context.resources().blocking(),
                             Clock.systemUTC()),
                     "certificate-renewal");
+            RotationPart.start(context, issued);
         }
         context.pki().authority().ifPresent(ca -> context.spawn(CertificateIssuer.create(ca), "certificate-issuer"));
     }

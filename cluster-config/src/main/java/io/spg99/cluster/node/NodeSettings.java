@@ -48,7 +48,7 @@ public record NodeSettings(
     }
 
     /**
-     * @param masterKey      32 bytes; encrypts the stored passwords. Empty but on control nodes
+     * @param masterKey      as at the node's start; encrypts the stored passwords. Empty but on control nodes
      * @param apiKey         the bootstrap API key; empty but on control nodes
      * @param systemTimeline of the system database
      */

@@ -86,6 +86,14 @@ public record IssuedIdentities(Path directory) implements Identities {
         }
     }
 
+    /** Completes renewals that a crash has interrupted. Call it before the node starts. */
+    public IssuedIdentities repaired(Collection<String> names) throws IOException {
+        for (String name : names) {
+            PlatformPki.repair(PlatformPki.files(directory, name));
+        }
+        return this;
+    }
+
     private TlsIdentity identity(String name) throws IOException {
         TlsIdentity identity = PlatformPki.files(directory, name);
         if (!Files.exists(identity.certificate())) {

@@ -6,7 +6,10 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
 import java.util.HexFormat;
+import java.util.Optional;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
@@ -44,6 +47,34 @@ public final class Pem {
     /** Returns the SHA-256 of the first certificate in the text, in hexadecimal. */
     public static String fingerprint(String certificate) throws IOException {
         return fingerprint(content(certificate));
+    }
+
+    /** Returns the certificate with that fingerprint, if it is among those in the text. */
+    public static Optional<String> find(String certificates, String fingerprint) throws IOException {
+        try (PemReader reader = new PemReader(new StringReader(certificates))) {
+            for (PemObject object = reader.readPemObject(); object != null; object = reader.readPemObject()) {
+                if (fingerprint(object.getContent()).equals(fingerprint)) {
+                    return Optional.of(text(CERTIFICATE, object.getContent()));
+                }
+            }
+            return Optional.empty();
+        }
+    }
+
+    static String text(X509Certificate certificate) {
+        return text(CERTIFICATE, encoded(certificate));
+    }
+
+    static String fingerprint(X509Certificate certificate) {
+        return fingerprint(encoded(certificate));
+    }
+
+    private static byte[] encoded(X509Certificate certificate) {
+        try {
+            return certificate.getEncoded();
+        } catch (CertificateEncodingException e) {
+            throw new IllegalStateException("a certificate that was read can be written", e);
+        }
     }
 
     static String fingerprint(byte[] certificate) {

@@ -1,8 +1,11 @@
 package io.spg99.cluster.pki;
 
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.storage.tls.FollowedFiles;
+import io.spg99.storage.tls.IdentityKeys;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -12,14 +15,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,14 +69,14 @@ public final class PlatformPki implements Identities {
 
     private final Path directory;
     private final Clock clock;
-    private final X509Certificate ca;
-    private final PrivateKey caKey;
+    private final FollowedFiles<Authority> issuer;
 
-    private PlatformPki(Path directory, Clock clock, X509Certificate ca, PrivateKey caKey) {
+    private PlatformPki(Path directory, Clock clock) throws IOException {
         this.directory = directory;
         this.clock = clock;
-        this.ca = ca;
-        this.caKey = caKey;
+        this.issuer = new FollowedFiles<>(
+                List.of(directory.resolve(CA), directory.resolve(CA_KEY)), replacing -> Authority.read(directory));
+        issuer.get();
     }
 
     /**
@@ -92,25 +93,26 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    private static PlatformPki openAlone(Path directory, Clock clock)
-            throws IOException, GeneralSecurityException, OperatorCreationException {
-        Path certificate = directory.resolve(CA);
-        Path key = directory.resolve(CA_KEY);
-        if (!Files.exists(certificate)) {
+    private static PlatformPki openAlone(Path directory, Clock clock) throws IOException {
+        if (!isIn(directory)) {
+            Authority made = newAuthority(clock);
+            adopt(directory, Pem.text(made.certificate()), Optional.of(made.keyText()));
+        }
+        return new PlatformPki(directory, clock);
+    }
+
+    static Authority newAuthority(Clock clock) throws IOException {
+        try {
             KeyPair pair = EcKeys.pair();
             // A number of its own tells the authorities of different installations apart in a trust store.
             X500Name name = new X500Name(CA_NAME + "%08x".formatted(RANDOM.nextInt()));
             X509v3CertificateBuilder builder = builder(name, name, pair.getPublic(), clock, CA_DAYS)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-            X509Certificate made = sign(builder, pair.getPrivate());
-            DurableFiles.writePrivate(
-                    key, ascii(Pem.text(Pem.PRIVATE_KEY, pair.getPrivate().getEncoded())));
-            DurableFiles.write(certificate, ascii(Pem.text(Pem.CERTIFICATE, made.getEncoded())));
+            return new Authority(sign(builder, pair.getPrivate()), pair.getPrivate());
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("cannot create a certificate authority", e);
         }
-        PrivateKey caKey = KeyFactory.getInstance("EC")
-                .generatePrivate(new PKCS8EncodedKeySpec(Pem.content(Files.readString(key))));
-        return new PlatformPki(directory, clock, readCertificate(certificate), caKey);
     }
 
     /** Whether a directory has an authority's certificate, and so belongs to a platform. */
@@ -221,18 +223,23 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    /** Of the authority's certificate: SHA-256 in hexadecimal digits. */
+    /** Of the certificate of the authority that issues now: SHA-256 in hexadecimal digits. */
     public String fingerprint() {
-        try {
-            return Pem.fingerprint(ca.getEncoded());
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("a certificate that was read can be written", e);
-        }
+        return Pem.fingerprint(issuer().certificate());
     }
 
     /** The authority itself, in PEM: for another control node. */
     public String key() {
-        return Pem.text(Pem.PRIVATE_KEY, caKey.getEncoded());
+        return issuer().keyText();
+    }
+
+    /** A rotation changes it while the node runs. */
+    private Authority issuer() {
+        try {
+            return issuer.get();
+        } catch (IOException e) {
+            throw new UncheckedIOException("the constructor has read these files", e);
+        }
     }
 
     /** Whom a certificate is for, and as what. */
@@ -278,7 +285,7 @@ public final class PlatformPki implements Identities {
         }
         X509Certificate issued = readCertificate(certificate);
         return !isDue(issued, clock)
-                && issued.getIssuerX500Principal().equals(ca.getSubjectX500Principal())
+                && issued.getIssuerX500Principal().equals(issuer().certificate().getSubjectX500Principal())
                 && issuedFor(issued)
                         .containsAll(names.stream().map(PlatformPki::normalized).toList());
     }
@@ -318,9 +325,11 @@ public final class PlatformPki implements Identities {
         GeneralName[] alternatives = subject.names().stream()
                 .map(name -> new GeneralName(isAddress(name) ? GeneralName.iPAddress : GeneralName.dNSName, name))
                 .toArray(GeneralName[]::new);
-        X500Name issuer = X500Name.getInstance(ca.getSubjectX500Principal().getEncoded());
+        Authority ca = issuer();
+        X500Name signer =
+                X500Name.getInstance(ca.certificate().getSubjectX500Principal().getEncoded());
         X509v3CertificateBuilder builder = builder(
-                        issuer, new X500Name("CN=" + subject.commonName()), key, clock, CERTIFICATE_DAYS)
+                        signer, new X500Name("CN=" + subject.commonName()), key, clock, CERTIFICATE_DAYS)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                 .addExtension(
@@ -331,16 +340,42 @@ public final class PlatformPki implements Identities {
                 .addExtension(
                         Extension.authorityKeyIdentifier,
                         false,
-                        new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(ca.getPublicKey()));
-        return sign(builder, caKey);
+                        new JcaX509ExtensionUtils()
+                                .createAuthorityKeyIdentifier(ca.certificate().getPublicKey()));
+        return sign(builder, ca.key());
     }
 
     /** @param certificate in PEM */
     static void write(TlsIdentity identity, PrivateKey key, String certificate) throws IOException {
-        // The certificate last: it is what isCurrent looks at.
-        DurableFiles.writePrivate(identity.key(), ascii(Pem.text(Pem.PRIVATE_KEY, key.getEncoded())));
-        DurableFiles.writePrivate(identity.keyDer(), key.getEncoded());
-        DurableFiles.write(identity.certificate(), ascii(certificate));
+        THREADS.lock();
+        try {
+            // Staged first, so that a crash cannot leave a new key without its certificate.
+            DurableFiles.write(staged(identity), ascii(certificate));
+            DurableFiles.writePrivate(identity.key(), ascii(Pem.text(Pem.PRIVATE_KEY, key.getEncoded())));
+            DurableFiles.writePrivate(identity.keyDer(), key.getEncoded());
+            DurableFiles.rename(staged(identity), identity.certificate());
+        } finally {
+            THREADS.unlock();
+        }
+    }
+
+    /** Completes a {@link #write} that a crash interrupted after it had replaced the key. */
+    static void repair(TlsIdentity identity) throws IOException {
+        if (!Files.exists(staged(identity)) || !Files.exists(identity.key())) {
+            return;
+        }
+        try {
+            PrivateKey key = Authority.key(Files.readString(identity.key()));
+            if (IdentityKeys.isPair(key, readCertificate(staged(identity)))) {
+                write(identity, key, Files.readString(staged(identity)));
+            }
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no private key: file=" + identity.key(), e);
+        }
+    }
+
+    private static Path staged(TlsIdentity identity) {
+        return identity.certificate().resolveSibling(identity.certificate().getFileName() + ".next");
     }
 
     private static byte[] ascii(String text) {

@@ -42,7 +42,7 @@ public final class KeyBackup {
         }
         say.accept(
                 "Wrote %s. Keep it and its passphrase away from the platform's machines and bucket.".formatted(file));
-        say.accept("It stays valid for the life of the platform. To test it, run 'spg99 recover --check'.");
+        say.accept("It stays valid until you rotate a key. To test it, run 'spg99 recover --check'.");
         warnIfNotEnough(site, keys, say);
     }
 

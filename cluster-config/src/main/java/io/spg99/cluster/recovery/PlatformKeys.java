@@ -3,14 +3,20 @@ package io.spg99.cluster.recovery;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.CaFiles;
+import io.spg99.cluster.pki.Pem;
 import io.spg99.cluster.pki.PlatformPki;
-import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.cluster.rotation.MasterKeyFiles;
+import io.spg99.cluster.rotation.StoredMasterKey;
+import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -19,7 +25,7 @@ import java.util.TreeMap;
  * What a platform needs that is not in its bucket. Every other file in {@code secrets/} and {@code pki/} is made again
  * from these. The bucket's credentials are left out: they are rotated, and the file must not give access to the data.
  *
- * @param masterKey in Base64
+ * @param masterKey the text of a {@link StoredMasterKey}
  * @param apiKey the first API key's random bytes, in Base64
  * @param caCertificate in PEM, as is {@code caKey}
  * @param bucket the settings that named the bucket when the keys were saved; empty for a local directory
@@ -47,6 +53,10 @@ record PlatformKeys(String masterKey, String apiKey, String caCertificate, Strin
                             + " the file of a control node that has run with --config FILE")
                     .formatted(data));
         }
+        if (new MasterKeyFiles(data).isRotating() || new CaFiles(pki).trusted().size() > 1) {
+            throw new UserError("a key is being rotated, so the file would be outdated at once: finish the rotation"
+                    + " first. 'spg99 rotate status' shows its next step");
+        }
         return new PlatformKeys(
                 Files.readString(masterKey).strip(),
                 Files.readString(apiKey).strip(),
@@ -57,7 +67,22 @@ record PlatformKeys(String masterKey, String apiKey, String caCertificate, Strin
 
     /** Returns the id under which the bucket has this platform's system database. */
     TimelineId platform() {
-        return SystemTimeline.id(Base64.getDecoder().decode(masterKey));
+        return StoredMasterKey.parse(masterKey).platform();
+    }
+
+    /** Returns a sentence for each key that differs from the catalog's, with what a recovery would then mean. */
+    List<String> differences(PlatformKeyRows.Fingerprints catalog) throws IOException {
+        StoredMasterKey key = StoredMasterKey.parse(masterKey);
+        List<String> differences = new ArrayList<>();
+        if (!catalog.masterKey().map(key.fingerprint()::equals).orElse(key.isFirst())) {
+            differences.add("Its master key cannot decrypt the stored passwords: they still work for logins, but the"
+                    + " API, the Console and 'spg99 dsn' need 'spg99 tenant rotate' first.");
+        }
+        if (catalog.ca().isPresent()
+                && Pem.find(caCertificate, catalog.ca().get()).isEmpty()) {
+            differences.add("Its CA is not the last one: clients that verify the server need its ca.crt.");
+        }
+        return differences;
     }
 
     /** Returns true if the data directory has a master key or a CA, and it is not this platform's. */
@@ -72,7 +97,7 @@ record PlatformKeys(String masterKey, String apiKey, String caCertificate, Strin
 
     /** Repeating it is harmless. */
     void restore(DataDirectory directory) throws IOException {
-        directory.keep(DataDirectory.MASTER_KEY, Base64.getDecoder().decode(masterKey));
+        new MasterKeyFiles(directory.root()).keep(StoredMasterKey.parse(masterKey));
         directory.keep(DataDirectory.API_KEY, Base64.getDecoder().decode(apiKey));
         DurableFiles.createPrivateDirectory(directory.pki());
         PlatformPki.adopt(directory.pki(), caCertificate, Optional.of(caKey));

@@ -7,6 +7,7 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.node.SafekeeperHome;
 import io.spg99.cluster.recovery.Assessment.Verdict;
+import io.spg99.cluster.rotation.Rotations;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.file.FileTree;
@@ -51,12 +52,14 @@ public final class Recovery {
     private final Site site;
     private final PlatformKeys keys;
     private final boolean replay;
+    private final boolean outdatedKeys;
     private final Consumer<String> say;
 
-    private Recovery(Site site, PlatformKeys keys, boolean replay, Consumer<String> say) {
+    private Recovery(Site site, PlatformKeys keys, boolean replay, boolean outdatedKeys, Consumer<String> say) {
         this.site = site;
         this.keys = keys;
         this.replay = replay;
+        this.outdatedKeys = outdatedKeys;
         this.say = say;
     }
 
@@ -72,7 +75,12 @@ public final class Recovery {
             throw new UserError(OWN_CATALOG);
         }
         KeyFile file = KeyFile.parse(keyFile.toString(), TextFile.read("--keys", keyFile));
-        return new Recovery(site, file.decrypt(passphrase.read()), replay, say);
+        return new Recovery(site, file.decrypt(passphrase.read()), replay, false, say);
+    }
+
+    /** Returns a recovery that goes on if a key was rotated after the key file was saved. */
+    public Recovery withOutdatedKeys() {
+        return new Recovery(site, keys, replay, true, say);
     }
 
     /** Returns true if a recovery would bring back all that the platform had, but for its last seconds. */
@@ -208,6 +216,7 @@ public final class Recovery {
                                 .toList());
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
+                    checkKeys(survey);
                     return report;
                 }
                 say.accept("Something is missing. Checking again, because a running platform may be changing it …");
@@ -216,12 +225,29 @@ public final class Recovery {
         }
     }
 
+    private void checkKeys(Survey survey) throws IOException {
+        List<String> differences = keys.differences(survey.keys());
+        if (differences.isEmpty()) {
+            return;
+        }
+        String cause = "the key file is outdated, because a key was rotated. " + String.join(" ", differences);
+        if (!outdatedKeys) {
+            throw new UserError(cause + " Use the file that was saved after the last rotation, or the one before it if"
+                    + " that rotation was only seconds before the bucket's last commit. If that file is lost, add"
+                    + " --outdated-keys");
+        }
+        say.accept("Warning: " + cause);
+    }
+
     /**
      * The keys come first, so that a start after an interruption cannot create another platform in this directory. The
      * number comes last, because a node refuses to start with one that the bucket does not have.
      */
     private void store(Survey survey, Workspace workspace, DataDirectory directory) throws IOException {
         keys.restore(directory);
+        if (!keys.differences(survey.keys()).isEmpty()) {
+            Rotations.overruleCatalog(directory.root());
+        }
         // The demo database is in the recovered catalog, unless the user had deleted it.
         directory.demoMade();
         for (SafekeeperId id : SafekeeperId.ALL) {
@@ -248,7 +274,7 @@ public final class Recovery {
                         site.data(),
                         report.survey().number(),
                         lost == 0 ? "" : ", except for the databases marked FAILED"));
-        say.accept("Passwords, API keys and the CA are as before. Next:");
+        say.accept(outdatedKeys ? "Next:" : "Passwords, API keys and the CA are as before. Next:");
         say.accept("  " + site.startCommand());
         if (site.node().isPresent()) {
             say.accept("Then add each other machine with an empty data directory: 'spg99 token create' here, and");

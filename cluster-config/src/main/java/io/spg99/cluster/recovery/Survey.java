@@ -3,6 +3,8 @@ package io.spg99.cluster.recovery;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.lifecycle.catalog.PlatformKeyRows;
+import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.Sealed;
@@ -27,6 +29,7 @@ import java.util.Set;
  * @param source the system database's timeline that it is made from
  * @param catalog how far the system database is recovered
  * @param timelines all that the system database and the databases use or have used
+ * @param keys those that the catalog names
  */
 record Survey(
         int number,
@@ -34,7 +37,10 @@ record Survey(
         Base source,
         Assessment catalog,
         List<CatalogReader.Entry> databases,
-        Set<TimelineId> timelines) {
+        Set<TimelineId> timelines,
+        Fingerprints keys) {
+
+    private record Content(List<CatalogReader.Entry> databases, Fingerprints keys) {}
 
     static final TimelineOwner SYSTEM = new TimelineOwner(SystemDatabase.ID, SystemDatabase.NAME, SystemDatabase.NAME);
 
@@ -55,15 +61,27 @@ record Survey(
         TimelineId successor = system.successorId(number, timeline.timeline(), end);
         try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
             Sealed sealed = workspace.seal(rehearsal.objects(), successor, source, end, SYSTEM);
-            List<CatalogReader.Entry> databases =
-                    PrivateServer.read(workspace, rehearsal.objects(), sealed, SystemDatabase.NAME, reader::read);
+            Content content = PrivateServer.read(
+                    workspace,
+                    rehearsal.objects(),
+                    sealed,
+                    SystemDatabase.NAME,
+                    connection -> new Content(reader.read(connection), PlatformKeyRows.fingerprints(connection)));
+            List<CatalogReader.Entry> databases = content.databases();
             boolean behind = snapshots.stream().map(SnapshotStore::endOf).anyMatch(end::isBefore);
             Assessment catalog = new Assessment(
                     SYSTEM,
                     behind ? Assessment.Verdict.INCOMPLETE : Assessment.Verdict.RECOVERABLE,
                     Optional.of(new Assessment.Reach(timeline, end, sealed.lastCommitAt())),
                     behind ? "the bucket lacks the WAL of its newest snapshot" : "");
-            return new Survey(number, successor, source, catalog, databases, timelines(system, latest, databases));
+            return new Survey(
+                    number,
+                    successor,
+                    source,
+                    catalog,
+                    databases,
+                    timelines(system, latest, databases),
+                    content.keys());
         } catch (SealRefusedException e) {
             throw new UserError("the bucket has no complete state of the platform's catalog (%s). %s"
                     .formatted(e.getMessage(), Recovery.EARLIER_RELEASES));

@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** An ordinary PostgreSQL with the journal's tables, which dies and comes back when a test wants it. */
-final class TestJournal implements AutoCloseable {
+public final class TestJournal implements AutoCloseable {
 
-    static final String USER = "spg99";
+    public static final String USER = "spg99";
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final Path directory;
@@ -31,7 +31,7 @@ final class TestJournal implements AutoCloseable {
     private final int port;
     private PostgresProcess server;
 
-    TestJournal() throws IOException, SQLException {
+    public TestJournal() throws IOException, SQLException {
         directory = Files.setPosixFilePermissions(
                 Files.createTempDirectory("spg99-journal"), PosixFilePermissions.fromString("rwx--x--x"));
         OsUser user = OsUser.forPostgres();
@@ -69,7 +69,7 @@ final class TestJournal implements AutoCloseable {
         return started;
     }
 
-    String url() {
+    public String url() {
         return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?sslmode=disable";
     }
 

@@ -9,9 +9,12 @@ import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.rotation.StoredMasterKey;
+import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -93,6 +96,28 @@ class KeyBackupTest {
             KeyFile.parse("f", Files.readString(file)).decrypt(WORDS).restore(restored);
         }
         assertEquals(PlatformKeys.read(data, Map.of()), PlatformKeys.read(other, Map.of()));
+    }
+
+    @Test
+    void aRotatedMasterKeyIsSavedWithThePlatformsId_andOnlyTheCatalogsKeysAreCurrent() throws IOException {
+        PlatformKeys first = PlatformKeys.read(data, Map.of());
+        StoredMasterKey next = new StoredMasterKey(first.platform(), new byte[32]);
+        Path pending = Files.writeString(data.resolve("secrets/master.next.key"), next.text());
+        assertRefused("being rotated", () -> PlatformKeys.read(data, Map.of()));
+        Files.move(pending, data.resolve("secrets/master.key"), StandardCopyOption.REPLACE_EXISTING);
+
+        PlatformKeys second = PlatformKeys.read(data, Map.of());
+
+        assertEquals(first.platform(), second.platform());
+        Fingerprints never = new Fingerprints(Optional.empty(), Optional.empty());
+        Fingerprints rotated = new Fingerprints(Optional.of(next.fingerprint()), Optional.empty());
+        assertEquals(List.of(), first.differences(never));
+        assertEquals(List.of(), second.differences(rotated));
+        assertEquals(1, second.differences(never).size());
+        assertEquals(
+                2,
+                first.differences(new Fingerprints(rotated.masterKey(), Optional.of("another")))
+                        .size());
     }
 
     @Test

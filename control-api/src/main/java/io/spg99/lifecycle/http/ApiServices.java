@@ -32,7 +32,38 @@ public record ApiServices(
         ClusterNodes nodes,
         Meter meter,
         Optional<ApiMark> apiMark,
-        Histories histories) {
+        Histories histories,
+        Optional<KeyRotation> rotation) {
+
+    /** Services that cannot rotate keys. */
+    public ApiServices(
+            Catalog catalog,
+            Databases databases,
+            Secrets secrets,
+            Health health,
+            PrometheusMeterRegistry meters,
+            Supplier<String> gatewayAddress,
+            String gatewayCa,
+            NodeAdmission admission,
+            ClusterNodes nodes,
+            Meter meter,
+            Optional<ApiMark> apiMark,
+            Histories histories) {
+        this(
+                catalog,
+                databases,
+                secrets,
+                health,
+                meters,
+                gatewayAddress,
+                gatewayCa,
+                admission,
+                nodes,
+                meter,
+                apiMark,
+                histories,
+                Optional.empty());
+    }
 
     /** {@link #gatewayCa}, or what has replaced it since the start. */
     String currentCa() {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.CatalogLimit;
 import io.spg99.lifecycle.catalog.CatalogUnavailable;
+import io.spg99.lifecycle.catalog.MasterKey;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -94,6 +95,7 @@ public final class HttpApi {
                                         settings,
                                         services.nodes())
                                 .routes(),
+                        new RotationRoutes(services.rotation()).routes(),
                         new QueryRoutes(services).routes(),
                         new ProfileRoutes(config).routes(),
                         sql.routes(),
@@ -257,6 +259,10 @@ public final class HttpApi {
             case ApiError error -> error;
             case CatalogLimit limit -> ApiError.limitExceeded(String.valueOf(limit.getMessage()));
             case CatalogConflict conflict -> ApiError.conflict(String.valueOf(conflict.getMessage()));
+            case KeyRotation.Refused refused -> ApiError.conflict(String.valueOf(refused.getMessage()));
+            case MasterKey.Unreadable unreadable ->
+                ApiError.conflict("this was stored under a master key that the platform no longer has: for a password,"
+                        + " run 'spg99 tenant rotate', or 'spg99 db rotate' for a branch");
             case CatalogUnavailable unavailable -> {
                 LOG.warn("catalog unavailable: {} {}", request.method().value(), unavailable.getMessage());
                 yield ApiError.unavailable("the catalog is unavailable: try again in a moment");

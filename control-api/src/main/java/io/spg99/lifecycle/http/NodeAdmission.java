@@ -64,7 +64,7 @@ public interface NodeAdmission {
      * What the platform is.
      *
      * @param caKey     in PEM
-     * @param masterKey in Base64
+     * @param masterKey as the node stores it
      */
     record Keys(String caKey, String masterKey, String apiKey) {
         @Override

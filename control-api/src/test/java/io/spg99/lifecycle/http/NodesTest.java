@@ -69,6 +69,19 @@ class NodesTest {
     }
 
     @Test
+    void onlyAGlobalKeyReachesTheRotationOfKeys() {
+        TestApi account = API.with(API.post("/v2/keys", "{\"name\":\"rotate\",\"scope\":\"account\"}")
+                .text("secret"));
+
+        assertEquals(403, account.get("/v2/rotation").status());
+        assertEquals(403, account.post("/v2/rotation/master-key", "{}").status());
+        assertEquals(
+                403, account.post("/v2/rotation/ca", "{\"step\":\"begin\"}").status());
+        // These services have no node, whose keys could be rotated.
+        assertEquals(409, API.post("/v2/rotation/master-key", "{}").status());
+    }
+
+    @Test
     void aTokenSaysWhereThePlatformIsAndHowItIsKnown() {
         JoinToken token = JoinToken.parse(token("{}")).orElseThrow();
         assertEquals(FakeAdmission.FINGERPRINT, token.fingerprint());

@@ -143,7 +143,9 @@ class OpenApiTest {
                         "CreateNodeToken",
                         "CreateTenant",
                         "JoinNode",
-                        "RestoreDatabase"),
+                        "RestoreDatabase",
+                        "RotateCa",
+                        "RotateMasterKey"),
                 requests);
         assertFalse(DOCUMENT.findValues("additionalProperties").contains(BooleanNode.FALSE));
     }

@@ -1,0 +1,97 @@
+package io.spg99.cluster.node;
+
+import io.spg99.cluster.pki.CaFiles;
+import io.spg99.cluster.pki.IssuedIdentities;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.cluster.rotation.NodeCertificates;
+import io.spg99.cluster.rotation.Rotations;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.http.ClusterNodes;
+import io.spg99.lifecycle.http.KeyRotation;
+import io.spg99.storage.thread.Blocking;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.japi.function.Function;
+
+/** Lets a node take part in rotations of the CA and of the master key. */
+final class RotationPart {
+
+    private static final Duration ISSUER_LIMIT = Duration.ofSeconds(4);
+
+    private RotationPart() {}
+
+    /** For a node without the role control. */
+    static void start(NodeContext node, IssuedIdentities identities) {
+        Collection<String> names = RoleIdentities.names(node.settings().member().roles());
+        rotations(node, new Requested(names, identities, node.system())).start();
+    }
+
+    /** Blocks. */
+    static KeyRotation startControl(NodeContext node, Catalog catalog, ClusterNodes nodes) throws IOException {
+        NodeSettings settings = node.settings();
+        // Without TLS between members this is dev, whose other processes read its own pki directory.
+        ClusterNodes involved = settings.member().tls().isPresent()
+                ? nodes
+                : () -> nodes.all().stream()
+                        .filter(other -> other.name().equals(settings.name()))
+                        .toList();
+        return rotations(node, new SelfIssued(node.pki().authority().orElseThrow(), settings.externalHosts()))
+                .startControl(settings.data(), catalog.platformKeys(), involved);
+    }
+
+    private static Rotations rotations(NodeContext node, NodeCertificates certificates) {
+        CaFiles ca =
+                new CaFiles(Objects.requireNonNull(node.pki().caCertificate().getParent()));
+        return new Rotations(node.system(), ca, certificates);
+    }
+
+    private record SelfIssued(PlatformPki authority, List<String> hosts) implements NodeCertificates {
+
+        /** Those of all roles, because the API also shows a Gateway's certificate. */
+        @Override
+        public Collection<String> names() {
+            return RoleIdentities.names(Role.OF_NODES);
+        }
+
+        @Override
+        public void reissue() throws IOException {
+            authority.renewDue(names(), hosts);
+        }
+    }
+
+    private record Requested(Collection<String> names, IssuedIdentities identities, ActorSystem<?> system)
+            implements NodeCertificates {
+
+        @Override
+        public void reissue() throws IOException {
+            Map<String, SigningRequest> requests = new TreeMap<>();
+            for (String name : names) {
+                requests.put(name, SigningRequest.make());
+            }
+            List<String> hosts = identities.hosts();
+            Receptionist.Listing listing =
+                    ask(system.receptionist(), replyTo -> Receptionist.find(CertificateIssuer.KEY, replyTo));
+            ActorRef<CertificateIssuer.Request> issuer = listing.getServiceInstances(CertificateIssuer.KEY).stream()
+                    .findAny()
+                    .orElseThrow(() -> new IOException("it finds no control node to issue its certificates"));
+            CertificateIssuer.Issued issued = ask(
+                    issuer, replyTo -> new CertificateIssuer.Request(SigningRequest.texts(requests), hosts, replyTo));
+            identities.renew(requests, issued.certificates());
+        }
+
+        private <Q, A> A ask(ActorRef<Q> actor, Function<ActorRef<A>, Q> question) throws IOException {
+            return Blocking.await(AskPattern.ask(actor, question, ISSUER_LIMIT, system.scheduler())
+                    .toCompletableFuture());
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.spg99.cluster.rotation;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+
+/**
+ * What one node is asked to do with its keys, which are named by their fingerprints. A step names the key that it
+ * replaces or uses, so one that comes late or twice changes nothing.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+    @Type(value = Step.Report.class, name = "report"),
+    @Type(value = Step.CreateMasterKey.class, name = "create-master-key"),
+    @Type(value = Step.SendMasterKey.class, name = "send-master-key"),
+    @Type(value = Step.TakeMasterKey.class, name = "take-master-key"),
+    @Type(value = Step.DropMasterKey.class, name = "drop-master-key"),
+    @Type(value = Step.CreateCa.class, name = "create-ca"),
+    @Type(value = Step.SendCa.class, name = "send-ca"),
+    @Type(value = Step.TakeCa.class, name = "take-ca"),
+    @Type(value = Step.SwitchCa.class, name = "switch-ca"),
+    @Type(value = Step.DropCa.class, name = "drop-ca")
+})
+sealed interface Step {
+
+    /** Changes nothing. */
+    record Report() implements Step {}
+
+    record CreateMasterKey(String old) implements Step {}
+
+    /** @param to a node's name; the sender looks up its address and role itself */
+    record SendMasterKey(String to) implements Step {}
+
+    /** @param sealedKey sealed with the old master key, so only a control node can read or forge it */
+    record TakeMasterKey(String old, String sealedKey) implements Step {
+        @Override
+        public String toString() {
+            return "TakeMasterKey[]";
+        }
+    }
+
+    record DropMasterKey(String old) implements Step {}
+
+    record CreateCa(String old) implements Step {}
+
+    /** @param to a node's name; only a control node also gets the CA's key */
+    record SendCa(String next, String to) implements Step {}
+
+    /**
+     * @param signature of the certificate, by the old CA's key, which only control nodes have
+     * @param sealedKey sealed with the master key; empty unless the receiver is a control node
+     */
+    record TakeCa(String old, String certificate, String signature, String sealedKey) implements Step {
+        @Override
+        public String toString() {
+            return "TakeCa[]";
+        }
+    }
+
+    /** The node gets all its certificates again from that CA. A control node also issues with it from now on. */
+    record SwitchCa(String next) implements Step {}
+
+    record DropCa(String ca) implements Step {}
+}

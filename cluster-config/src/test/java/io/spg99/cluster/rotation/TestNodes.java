@@ -1,0 +1,147 @@
+package io.spg99.cluster.rotation;
+
+import io.spg99.cluster.pki.CaFiles;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Nodes with real key files, which call each other directly. A test sees each step before and after it is applied. */
+final class TestNodes implements Peers {
+
+    static final String CERTIFICATE = "spg99-member";
+
+    interface Observer {
+        void see(String node, Step step) throws IOException;
+    }
+
+    private record Node(ClusterNode listed, KeyHolder holder) {}
+
+    private final Path root;
+    private final SortedMap<String, Node> nodes = new TreeMap<>();
+    private final SortedMap<String, KeyState> reported = new TreeMap<>();
+
+    Observer before = (node, step) -> {};
+    Observer after = (node, step) -> {};
+    Duration loadTime = Duration.ZERO;
+
+    /** Creates a platform on the control node {@code first}. */
+    TestNodes(Path root, String first) throws IOException {
+        this.root = root;
+        masterKey(first).open();
+        PlatformPki.open(pki(first), Clock.systemUTC()).internal(CERTIFICATE);
+        start(first, true);
+    }
+
+    Path pki(String node) {
+        return root.resolve(node).resolve("pki");
+    }
+
+    MasterKeyFiles masterKey(String node) {
+        return new MasterKeyFiles(root.resolve(node));
+    }
+
+    void join(String name, boolean control) throws IOException {
+        PlatformPki issuer = issuer();
+        Files.createDirectories(pki(name));
+        PlatformPki.adopt(
+                pki(name),
+                Files.readString(issuer.caCertificate()),
+                Optional.of(issuer.key()).filter(key -> control));
+        if (control) {
+            masterKey(name).join(masterKey(anyControl()).current());
+        }
+        request(name);
+        start(name, control);
+    }
+
+    void remove(String name) {
+        nodes.remove(name);
+        reported.remove(name);
+    }
+
+    /** Starts the node from its files. */
+    void start(String name, boolean control) {
+        NodeCertificates certificates = new NodeCertificates() {
+            @Override
+            public Collection<String> names() {
+                return List.of(CERTIFICATE);
+            }
+
+            @Override
+            public void reissue() throws IOException {
+                if (control) {
+                    PlatformPki.open(pki(name), Clock.systemUTC()).internal(CERTIFICATE);
+                } else {
+                    request(name);
+                }
+            }
+        };
+        Optional<KeyHolder.Control> keys = Optional.of(
+                        new KeyHolder.Control(masterKey(name), MasterKey.none(new SecureRandom()), this))
+                .filter(unused -> control);
+        nodes.put(
+                name,
+                new Node(
+                        new ClusterNode(name, name + ":1", List.of(control ? "control" : "gateway"), "1", "up"),
+                        new KeyHolder(new CaFiles(pki(name)), certificates, keys, loadTime)));
+    }
+
+    private String anyControl() {
+        return all().stream().filter(Peers::isControl).findFirst().orElseThrow().name();
+    }
+
+    private PlatformPki issuer() throws IOException {
+        return PlatformPki.open(pki(anyControl()), Clock.systemUTC());
+    }
+
+    private void request(String name) throws IOException {
+        SigningRequest request = SigningRequest.make();
+        request.save(
+                pki(name), CERTIFICATE, issuer().issue(CERTIFICATE, List.of(), SigningRequest.key(request.text())));
+    }
+
+    /** Applies a step that no observer sees. */
+    KeyState apply(String node, Step step) throws IOException {
+        KeyState state = nodes.get(node).holder().apply(step);
+        reported.put(node, state);
+        return state;
+    }
+
+    /** The state of each node after its last step, which costs less than {@link #states}. */
+    Collection<KeyState> reported() {
+        return reported.values();
+    }
+
+    SortedMap<String, KeyState> states() throws IOException {
+        SortedMap<String, KeyState> states = new TreeMap<>();
+        for (String name : nodes.keySet()) {
+            states.put(name, apply(name, new Step.Report()));
+        }
+        return states;
+    }
+
+    @Override
+    public List<ClusterNode> all() {
+        return nodes.values().stream().map(Node::listed).toList();
+    }
+
+    @Override
+    public KeyState ask(ClusterNode node, Step step) throws IOException {
+        before.see(node.name(), step);
+        KeyState state = apply(node.name(), step);
+        after.see(node.name(), step);
+        return state;
+    }
+}

@@ -8,9 +8,7 @@ import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.GenerationSpec;
-import io.spg99.compute.generation.Placement;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -43,7 +41,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -71,6 +68,7 @@ final class ComputeRole {
     private final HistoryGate gate;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
+    private final DatabaseMoves moves;
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
@@ -87,6 +85,7 @@ final class ComputeRole {
                 storage.objects(),
                 node.settings().secrets().systemTimeline(),
                 node.settings().member().recovery());
+        this.moves = new DatabaseMoves(node, this::localGeneration);
         this.services = startServices();
     }
 
@@ -110,14 +109,18 @@ final class ComputeRole {
     }
 
     /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
-    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage) {
-        return ShardedDatabases.host(
+    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, Drain drain) {
+        ShardedDatabases databases = ShardedDatabases.host(
                 node.system(),
                 services.with(
                                 catalog.databases(),
                                 new ColdStarts(node.resources().meters()),
                                 usage)
-                        .with(history(systemTimeline.recovery())));
+                        .with(history(systemTimeline.recovery())),
+                moves.states());
+        moves.start(databases);
+        drain.control(moves);
+        return databases;
     }
 
     private HistoryServices history(int recovery) {
@@ -131,10 +134,9 @@ final class ComputeRole {
                         Function.identity(),
                         profile -> io.spg99.compute.generation.Profile.named(profile.name(), config)));
         ComputeNode compute = storage.compute().orElseThrow();
-        Placement placement = startPlacement(compute);
         return new DatabaseServices(
                 base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
-                placement,
+                moves.placement(),
                 owner -> ConnectionPools.create(
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
@@ -159,18 +161,15 @@ final class ComputeRole {
                 AutoscalerSettings.from(config),
                 Clock.systemUTC(),
                 // The system database gets the timeline of the last recovery from its singleton.
-                Optional.of(history(0)));
+                Optional.of(history(0)),
+                moves.placement());
     }
 
-    private Placement startPlacement(ComputeNode compute) {
-        BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> localGeneration =
-                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
-                        ? ComputeGeneration.createUrgent(spec, compute, owner)
-                        : ComputeGeneration.create(spec, compute, owner);
-        Placement placement = new Placement(localGeneration);
-        ActorRef<GenerationHost.Begin> host = node.spawn(GenerationHost.create(localGeneration), "generation-host");
-        node.spawn(placement.follow(Optional.of(host)), "placement");
-        return placement;
+    private Behavior<GenerationCommand> localGeneration(GenerationSpec spec, ActorRef<GenerationEvent> owner) {
+        ComputeNode compute = storage.compute().orElseThrow();
+        return SystemDatabase.ID.equals(spec.databaseId())
+                ? ComputeGeneration.createUrgent(spec, compute, owner)
+                : ComputeGeneration.create(spec, compute, owner);
     }
 
     /**

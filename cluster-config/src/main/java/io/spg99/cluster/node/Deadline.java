@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * When something that has several steps must be over: handed from one to the next, so that a step that takes long takes from
@@ -23,6 +24,13 @@ public record Deadline(long nanos) {
     public Deadline atMost(Duration time) {
         Deadline other = in(time);
         return other.nanos - nanos < 0 ? other : this;
+    }
+
+    /** Blocks until it has passed. */
+    void await() {
+        while (!left().isZero()) {
+            LockSupport.parkNanos(left().toNanos());
+        }
     }
 
     /** Zero when it has passed. */

@@ -1,7 +1,13 @@
 package io.spg99.cluster.node;
 
+import com.typesafe.config.Config;
+import io.spg99.lifecycle.database.Evacuation;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** Keeps databases away from this node for as long as there is a reason. Any thread may call it, and no call blocks. */
 final class Drain {
@@ -15,22 +21,53 @@ final class Drain {
         STOPPING
     }
 
-    private final Set<Reason> reasons = ConcurrentHashMap.newKeySet();
+    private final Duration drainTimeout;
+    private final Duration stopTimeout;
+    private final Set<Reason> reasons = EnumSet.noneOf(Reason.class);
 
-    void set(Reason reason, boolean applies) {
-        if (applies) {
-            reasons.add(reason);
-        } else {
-            reasons.remove(reason);
+    /** Empty on a node without the compute role, and until that role hosts databases. */
+    private Optional<DatabaseMoves> moves = Optional.empty();
+
+    Drain(Config config) {
+        this.drainTimeout = config.getDuration("spg99.cluster.drain-timeout");
+        this.stopTimeout = config.getDuration("spg99.cluster.stop-drain-timeout");
+    }
+
+    synchronized void control(DatabaseMoves started) {
+        moves = Optional.of(started);
+        started.set(mode());
+    }
+
+    synchronized void set(Reason reason, boolean applies) {
+        if (applies ? reasons.add(reason) : reasons.remove(reason)) {
+            moves.ifPresent(started -> started.set(mode()));
         }
     }
 
-    Set<Reason> reasons() {
+    private Evacuation.Mode mode() {
+        if (reasons.contains(Reason.STOPPING)) {
+            return new Evacuation.Draining(stopTimeout);
+        }
+        if (reasons.contains(Reason.OPERATOR)) {
+            return new Evacuation.Draining(drainTimeout);
+        }
+        return reasons.isEmpty() ? Evacuation.Intake.OPEN : Evacuation.Intake.CLOSED;
+    }
+
+    synchronized Set<Reason> reasons() {
         return Set.copyOf(reasons);
     }
 
-    /** How many tenant databases are awake on this node. */
-    int databases() {
-        return 0;
+    /** How many tenant databases are awake on this node. During a drain, that includes all that depend on it. */
+    synchronized int databases() {
+        return moves.map(started -> started.databases(mode() instanceof Evacuation.Draining))
+                .orElse(0);
+    }
+
+    /** Drains the node for a stop. The result completes or fails within a limit, whether or not all has moved. */
+    synchronized CompletionStage<?> forStop() {
+        set(Reason.STOPPING, true);
+        return moves.<CompletionStage<?>>map(started -> started.awaitEnd(stopTimeout))
+                .orElseGet(() -> CompletableFuture.completedStage(true));
     }
 }

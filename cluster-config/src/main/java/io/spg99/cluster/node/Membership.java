@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -88,7 +87,13 @@ final class Membership {
      * connections at that moment unless it knows of something that still needs them: a hook of one's own would not do.
      */
     static Cancellable onJvmShutdown(ActorSystem<?> system, Runnable stop) {
+        return onJvmShutdown(system, () -> {}, stop);
+    }
+
+    /** @param first runs before the time of {@code stop} begins, and must have a limit of its own */
+    static Cancellable onJvmShutdown(ActorSystem<?> system, Runnable first, Runnable stop) {
         return CoordinatedShutdown.get(system).addCancellableJvmShutdownHook(() -> {
+            first.run();
             Thread.ofPlatform().daemon().name("last-resort").start(Membership::haltInTime);
             stop.run();
         });
@@ -96,10 +101,7 @@ final class Membership {
 
     /** Whatever hangs: PostgreSQL servers end with this process, and nothing that was acknowledged needs an orderly end. */
     private static void haltInTime() {
-        Deadline deadline = Deadline.in(HALT_AFTER);
-        while (!deadline.left().isZero()) {
-            LockSupport.parkNanos(deadline.left().toNanos());
-        }
+        Deadline.in(HALT_AFTER).await();
         Runtime.getRuntime().halt(HALTED);
     }
 

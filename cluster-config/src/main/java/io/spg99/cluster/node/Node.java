@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -62,7 +63,7 @@ public final class Node {
     private final NodeJournal journal;
     private final StorageDiscovery discovery;
     private final NodeHealth health;
-    private final Drain drain = new Drain();
+    private final Drain drain;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;
@@ -77,6 +78,7 @@ public final class Node {
         this.settings = context.settings();
         this.system = context.system();
         this.journal = journal;
+        this.drain = new Drain(context.config());
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers);
@@ -238,7 +240,7 @@ public final class Node {
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
         Metering metering = new Metering(catalog, gateway);
-        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage()))
+        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
@@ -301,7 +303,33 @@ public final class Node {
 
     /** Runs {@code stop} when the JVM is told to end; it must call {@link #stop} before it returns. */
     public Cancellable onJvmShutdown(Runnable stop) {
-        return Membership.onJvmShutdown(system, stop);
+        return Membership.onJvmShutdown(system, this::handOver, stop);
+    }
+
+    /**
+     * Reports not ready, and moves the databases to other nodes while all roles still work. A node that is alone has
+     * nothing to wait for.
+     */
+    private void handOver() {
+        Deadline announced = Deadline.in(
+                settings.has(Role.GATEWAY) && hasOtherGateway()
+                        ? context.config().getDuration("spg99.cluster.stop-notice")
+                        : Duration.ZERO);
+        long began = System.nanoTime();
+        try {
+            drain.forStop().toCompletableFuture().join();
+            LOG.info("handed over in {} ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+        } catch (CompletionException e) {
+            LOG.warn("{} databases did not move to another node in time, and are stopped", drain.databases());
+        }
+        announced.await();
+    }
+
+    private boolean hasOtherGateway() {
+        Cluster cluster = Cluster.get(system);
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .anyMatch(member -> member.hasRole(Role.GATEWAY.word())
+                        && !member.address().equals(cluster.selfMember().address()));
     }
 
     /**

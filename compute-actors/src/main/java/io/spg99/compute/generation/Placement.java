@@ -5,10 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.BehaviorInterceptor;
@@ -25,9 +28,11 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  *
  * <p>Candidates go to a node that is not the writer's, if there is one, and of those to the one with the fewest generations of this
  * node's actors. Where a candidate of the same writer has been before, which came to nothing, the next one goes last. For any thread.
+ *
+ * <p>A node that takes no generations, for example because it is drained, is used only if no other node does.
  */
 public final class Placement
-        implements BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> {
+        implements BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>>, Relocation {
 
     /** A single failure may be chance, and a local retry is the fastest. */
     private static final int FAILURES_HERE = 2;
@@ -35,11 +40,18 @@ public final class Placement
     /** @param host empty: here */
     private record Place(Optional<ActorRef<GenerationHost.Begin>> host) {
         static final Place HERE = new Place(Optional.empty());
+
+        /** Returns the address of the node, unless it is this one. */
+        Optional<Address> elsewhere() {
+            return host.map(ref -> ref.path().address()).filter(Address::hasGlobalScope);
+        }
     }
 
     private record Run(String databaseId, int generation) {}
 
     private final BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here;
+
+    private final PeerNodes peers;
 
     /** The generations that have not ended. */
     private final Map<Run, Place> running = new ConcurrentHashMap<>();
@@ -51,7 +63,13 @@ public final class Placement
 
     /** @param here a generation on this node */
     public Placement(BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
+        this(here, PeerNodes.UNKNOWN);
+    }
+
+    public Placement(
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers) {
         this.here = here;
+        this.peers = peers;
     }
 
     /**
@@ -90,6 +108,38 @@ public final class Placement
         });
     }
 
+    @Override
+    public Optional<Behavior<GenerationCommand>> adopt(
+            String databaseId, int generation, ActorRef<GenerationEvent> owner) {
+        Run run = new Run(databaseId, generation);
+        return peers.hostOf(new HostedRun(databaseId, generation, true))
+                .map(host -> Behaviors.setup(context -> {
+                    boolean local = host.path().address().hasLocalScope();
+                    running.put(run, local ? Place.HERE : new Place(Optional.of(host.narrow())));
+                    return Behaviors.intercept(
+                            () -> new Forget(run), RemoteGeneration.adopt(databaseId, generation, host, owner));
+                }));
+    }
+
+    @Override
+    public Optional<String> nodeOf(String databaseId, int generation) {
+        return running.getOrDefault(new Run(databaseId, generation), Place.HERE)
+                .elsewhere()
+                .flatMap(peers::name);
+    }
+
+    /**
+     * Returns the databases of this node's actors that have a generation.
+     *
+     * @param anywhere whether generations on other nodes count
+     */
+    public Set<String> databases(boolean anywhere) {
+        return running.entrySet().stream()
+                .filter(run -> anywhere || run.getValue().equals(Place.HERE))
+                .map(run -> run.getKey().databaseId())
+                .collect(Collectors.toSet());
+    }
+
     /** How many nodes there are, this one included. */
     int places() {
         return places.size();
@@ -103,14 +153,19 @@ public final class Placement
     }
 
     private Place choose(GenerationSpec spec) {
+        List<Place> usable = usable();
         if (spec.writer().isEmpty()) {
-            return spec.failures() < FAILURES_HERE ? Place.HERE : another(spec);
+            if (!usable.contains(Place.HERE)) {
+                return usable.get(
+                        Math.floorMod(spec.failures() + spec.databaseId().hashCode(), usable.size()));
+            }
+            return spec.failures() < FAILURES_HERE ? Place.HERE : another(spec, usable);
         }
         Run writer = new Run(spec.databaseId(), spec.writer().getAsInt());
         Place writers = running.getOrDefault(writer, Place.HERE);
         List<Place> before = tried.computeIfAbsent(writer, key -> new CopyOnWriteArrayList<>());
         Place best = Collections.min(
-                places,
+                usable,
                 Comparator.<Place>comparingInt(place -> Collections.frequency(before, place))
                         .thenComparing(place -> place.equals(writers))
                         .thenComparingInt(place -> Collections.frequency(running.values(), place)));
@@ -118,10 +173,20 @@ public final class Placement
         return best;
     }
 
+    private List<Place> usable() {
+        List<Place> all = places;
+        List<Place> open = all.stream()
+                .filter(place -> place.host()
+                        .map(host -> peers.takesGenerations(host.path().address()))
+                        .orElseGet(peers::takesGenerationsHere))
+                .toList();
+        return open.isEmpty() ? all : open;
+    }
+
     /** Tries the nodes in turn, this one last. Different databases start with different nodes. */
-    private Place another(GenerationSpec spec) {
+    private static Place another(GenerationSpec spec, List<Place> usable) {
         List<Place> others =
-                places.stream().filter(place -> !place.equals(Place.HERE)).toList();
+                usable.stream().filter(place -> !place.equals(Place.HERE)).toList();
         int turn = (spec.failures() - FAILURES_HERE) % (others.size() + 1);
         return turn == others.size()
                 ? Place.HERE

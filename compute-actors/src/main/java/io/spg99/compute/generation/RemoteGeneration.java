@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -55,15 +57,47 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
     private final int number;
     private final ActorRef<GenerationEvent> owner;
     private final TimerScheduler<Message> timers;
-    private final ActorRef<GenerationHost.Begin> host;
+    private final Address node;
     private final List<GenerationCommand> early = new ArrayList<>();
     private Optional<ActorRef<GenerationCommand>> generation = Optional.empty();
 
     /** Begins at once. */
     static Behavior<GenerationCommand> create(
             GenerationSpec spec, ActorRef<GenerationHost.Begin> host, ActorRef<GenerationEvent> owner) {
-        Behavior<Message> remote = Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new RemoteGeneration(context, timers, spec, host, owner)));
+        return create(
+                spec.databaseId(),
+                spec.generation(),
+                host.path().address(),
+                (events, replyTo) -> host.tell(new GenerationHost.Begin(spec, events, replyTo)),
+                owner);
+    }
+
+    /** Stands for a candidate that already runs on the node of {@code host}. */
+    static Behavior<GenerationCommand> adopt(
+            String databaseId, int number, ActorRef<GenerationHost.Request> host, ActorRef<GenerationEvent> owner) {
+        return create(
+                databaseId,
+                number,
+                host.path().address(),
+                (events, replyTo) -> host.tell(new GenerationHost.Adopt(databaseId, number, events, replyTo)),
+                owner);
+    }
+
+    private static Behavior<GenerationCommand> create(
+            String databaseId,
+            int number,
+            Address node,
+            BiConsumer<ActorRef<GenerationEvent>, ActorRef<GenerationHost.Begun>> request,
+            ActorRef<GenerationEvent> owner) {
+        Behavior<Message> remote = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            context.setLoggerName(RemoteGeneration.class);
+            timers.startSingleTimer(Limit.BEGIN, Limit.BEGIN, BEGIN_LIMIT);
+            request.accept(
+                    context.messageAdapter(GenerationEvent.class, Said::new),
+                    context.messageAdapter(GenerationHost.Begun.class, begun -> new Begun(begun.generation())));
+            context.getLog().info("database={} generation={} runs on the host at {}", databaseId, number, node);
+            return new RemoteGeneration(context, timers, number, node, owner);
+        }));
         return Behaviors.transformMessages(
                 GenerationCommand.class, remote, matching -> matching.match(GenerationCommand.class, Command::new));
     }
@@ -71,26 +105,14 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
     private RemoteGeneration(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
-            GenerationSpec spec,
-            ActorRef<GenerationHost.Begin> host,
+            int number,
+            Address node,
             ActorRef<GenerationEvent> owner) {
         super(context);
-        context.setLoggerName(RemoteGeneration.class);
-        this.number = spec.generation();
+        this.number = number;
         this.timers = timers;
         this.owner = owner;
-        this.host = host;
-        timers.startSingleTimer(Limit.BEGIN, Limit.BEGIN, BEGIN_LIMIT);
-        host.tell(new GenerationHost.Begin(
-                spec,
-                context.messageAdapter(GenerationEvent.class, Said::new),
-                context.messageAdapter(GenerationHost.Begun.class, begun -> new Begun(begun.generation()))));
-        context.getLog()
-                .info(
-                        "database={} generation={} starts on another node: {}",
-                        spec.databaseId(),
-                        number,
-                        host.path().address());
+        this.node = node;
     }
 
     @Override
@@ -137,7 +159,6 @@ final class RemoteGeneration extends AbstractBehavior<RemoteGeneration.Message> 
     }
 
     private Behavior<Message> ended(String reason) {
-        return onEvent(new GenerationEvent.Ended(
-                number, false, reason + ": node=" + host.path().address()));
+        return onEvent(new GenerationEvent.Ended(number, false, reason + ": node=" + node));
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
@@ -58,8 +59,8 @@ class RemoteGenerationTest {
 
     private ActorRef<GenerationCommand> host() {
         GenerationHost.Begin begin = host.receiveMessage();
-        ActorRef<GenerationCommand> hosted =
-                KIT.spawn(HostedGeneration.create(begin.spec().generation(), this::generation, begin.owner()));
+        ActorRef<GenerationCommand> hosted = KIT.spawn(
+                HostedGeneration.create(begin.spec().generation(), this::generation, begin.owner(), Optional.empty()));
         begin.replyTo().tell(new GenerationHost.Begun(hosted));
         return hosted;
     }
@@ -122,7 +123,8 @@ class RemoteGenerationTest {
     @Test
     void givenAnOwnerThatDoesNotHearOfTheEnd_whenTimePasses_thenItIsSaidAgainUntilTheOwnerIsGone() {
         TestProbe<GenerationEvent> deaf = KIT.createTestProbe();
-        ActorRef<GenerationCommand> hosted = KIT.spawn(HostedGeneration.create(5, this::generation, deaf.getRef()));
+        ActorRef<GenerationCommand> hosted =
+                KIT.spawn(HostedGeneration.create(5, this::generation, deaf.getRef(), Optional.empty()));
         hosted.tell(GenerationCommand.Stop.INSTANCE);
         assertEquals(ENDED, deaf.receiveMessage());
         deaf.expectNoMessage(Duration.ofMillis(50));
@@ -135,7 +137,7 @@ class RemoteGenerationTest {
     @Test
     void givenAGenerationThatFails_whenItSaysNothing_thenItHasEnded() {
         ActorRef<GenerationCommand> hosted =
-                KIT.spawn(HostedGeneration.create(5, reports -> Behaviors.stopped(), owner.getRef()));
+                KIT.spawn(HostedGeneration.create(5, reports -> Behaviors.stopped(), owner.getRef(), Optional.empty()));
         assertEquals("the compute's actor stopped unexpectedly", endedBecause());
         KIT.stop(hosted);
     }

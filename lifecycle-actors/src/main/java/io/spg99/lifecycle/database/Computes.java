@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
 
 /**
  * The generation children of a Database actor: the writer, and during a handoff the candidate that will replace it. A
@@ -140,6 +141,15 @@ final class Computes {
                 spawn(database, generation, OptionalInt.of(database.generation()), failures, Optional.empty()));
     }
 
+    /** Takes over the candidate that the previous incarnation of the actor left behind. Returns false if there is none. */
+    boolean adoptCandidate(int generation) {
+        candidate = actor.services()
+                .relocation()
+                .adopt(actor.id(), generation, events)
+                .map(behavior -> spawn(generation, behavior));
+        return candidate.isPresent();
+    }
+
     boolean isCandidate(int generation) {
         return is(candidate, generation);
     }
@@ -184,11 +194,13 @@ final class Computes {
                 failures,
                 wantedSince,
                 database.nextGeneration() - 1);
-        ActorRef<GenerationCommand> ref = spawner.spawn(
-                "generation-" + generation,
-                actor.services().generation().apply(start, events),
-                dead -> new GenerationTerminated(generation));
-        return new Child(generation, ref);
+        return spawn(generation, actor.services().generation().apply(start, events));
+    }
+
+    private Child spawn(int generation, Behavior<GenerationCommand> behavior) {
+        return new Child(
+                generation,
+                spawner.spawn("generation-" + generation, behavior, dead -> new GenerationTerminated(generation)));
     }
 
     private static boolean is(Optional<Child> child, int generation) {

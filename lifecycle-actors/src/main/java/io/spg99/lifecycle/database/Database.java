@@ -57,7 +57,8 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * event. docs/internals/lifecycle.md says why this is safe.
  *
  * <p>After a restart the actor continues from its journal. It resumes a creation or deletion, and treats a writer as
- * lost: that writer died with the actor, or cannot reach a quorum once the next generation has its promises.
+ * lost: that writer died with the actor, or cannot reach a quorum once the next generation has its promises. If the
+ * previous incarnation stopped its writer for a handoff and the candidate still runs, this one promotes the candidate.
  *
  * <pre>
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)
@@ -134,6 +135,19 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             LeaseCommand command)
             implements Command, LifecycleMessage {}
 
+    /**
+     * Prepares the database to leave the sender's node. The sender repeats this for as long as it wants the move.
+     * Answer: {@link Movable}, or none while the database is not ready for it.
+     *
+     * @param generation for {@link MoveKind#GENERATION}, the one to move; otherwise 0
+     * @param urgent     whether the writer moves even if that ends open transactions
+     */
+    public record Move(MoveKind kind, int generation, boolean urgent, ActorRef<Movable> replyTo)
+            implements Command, LifecycleMessage {}
+
+    /** Sharding may now move the actor, or the generation is no longer in use. */
+    public record Movable(String databaseId, int generation) implements LifecycleMessage {}
+
     /** Sharding's stop message: stops the writer cleanly, and then the actor. */
     public enum Leave implements Command {
         INSTANCE
@@ -209,6 +223,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private StorageProgress storage;
     private StatementMonitor statements;
     private Handoff handoff;
+    private Moving moving;
     private Autoscaling autoscaling;
     private DatabaseStatus status;
     private CatalogProjection projection;
@@ -296,7 +311,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         demand = new ClientDemand(actor, computes, pools, maintenance, meter);
         storage = new StorageProgress(actor, computes, quorum);
         statements = new StatementMonitor(actor.id(), actor.services().catalog(), computes);
-        handoff = new Handoff(actor, computes, pools, quorum);
+        MoveRequest moveRequest = new MoveRequest(actor);
+        handoff = new Handoff(actor, computes, pools, quorum, moveRequest);
+        moving = new Moving(actor, moveRequest, computes, handoff, demand, storage);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
         status = new DatabaseStatus(
                 actor,
@@ -446,6 +463,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Inspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
+            case Move move -> runNow(() -> move.replyTo().tell(new Movable(actor.id(), move.generation())));
             case Leave leave -> Effect().stop();
             case Recovered signal -> onRecoveredWithoutDatabase();
             case Elapsed elapsed -> onElapsedWithoutDatabase(elapsed);
@@ -483,6 +501,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case ShowHistory show -> runNow(() -> questions.onShow(database, show));
             case Restore restore -> perform(database, restoration.onRestore(database, restore));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
+            case Move move -> runNow(() -> moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
             case Wake wake -> perform(database, waking.onWake(database));
@@ -544,6 +563,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         recovered = true;
         projection.project(database);
         historyEvents.proceedLater();
+        if (database.scaleState() == ScaleState.STOPPING_OLD
+                && computes.adoptCandidate(database.scaling().candidate())) {
+            return perform(database, failover.resolve(database, handoff.onAdopted(database)))
+                    .thenUnstashAll();
+        }
         return switch (database.lifecycle()) {
             case CREATING -> {
                 creation.resume(database);
@@ -572,8 +596,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     // ---- messages that concern more than one part --------------------------------------------------------------
 
+    /** A handoff that begins here sends Leave again when the old writer has stopped, or when it has failed. */
     private Effect<DatabaseEvent, DatabaseState> onLeave(Existing database) {
+        if (handoff.awaitsLeave()) {
+            return performHandoff(database, handoff.onLeave());
+        }
         historyEvents.onLeave(database);
+        if (handoff.isLeftToNextActor()) {
+            return Effect().stop();
+        }
         Optional<Step.Go> stop = stopping.onLeave(database);
         return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
     }

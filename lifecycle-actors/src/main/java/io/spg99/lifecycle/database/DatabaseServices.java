@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.Relocation;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -28,6 +29,7 @@ import org.apache.pekko.actor.typed.Behavior;
  * @param profiles   what the names of sizes stand for
  * @param enforced   processors and memory of a profile are enforced, not only PostgreSQL's settings
  * @param workerId   name of this node, as users see it
+ * @param relocation finds generations on other nodes
  */
 public record DatabaseServices(
         Function<TimelineBase, Behavior<QuorumCommand>> quorum,
@@ -46,7 +48,8 @@ public record DatabaseServices(
         HandoffTimings handoffTimings,
         AutoscalerSettings autoscaler,
         Clock clock,
-        Optional<HistoryServices> history) {
+        Optional<HistoryServices> history,
+        Relocation relocation) {
 
     /** For actors that neither archive nor restore. */
     public DatabaseServices(
@@ -83,7 +86,8 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                Optional.empty());
+                Optional.empty(),
+                Relocation.NONE);
     }
 
     /** The same for a database that is in no catalog, and whose starts and usage are counted elsewhere. */
@@ -105,7 +109,8 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                history);
+                history,
+                relocation);
     }
 
     public DatabaseServices with(HistoryServices otherHistory) {
@@ -126,7 +131,8 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                Optional.of(otherHistory));
+                Optional.of(otherHistory),
+                relocation);
     }
 
     /** Returns how often the platform was recovered from its bucket. */

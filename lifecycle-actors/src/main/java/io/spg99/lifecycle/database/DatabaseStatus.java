@@ -89,7 +89,11 @@ final class DatabaseStatus {
                 demand.isWakeDeferred(),
                 quorum.whyCommitsWait().or(requests::lastFailure).or(() -> restoreTrouble),
                 autoscaling.lastDecision());
-        return live.view(database, actor.services().workerId(), actor.services().enforced(), history(database));
+        String worker = actor.services()
+                .relocation()
+                .nodeOf(actor.id(), database.generation())
+                .orElse(actor.services().workerId());
+        return live.view(database, worker, actor.services().enforced(), history(database));
     }
 
     void setRestoreTrouble(Optional<String> reason) {

@@ -35,8 +35,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Replaces a running writer with one of another profile: a switchover. The Database actor passes it every event of a
- * handoff, and persists the events of each {@link Step} before it acts on them.
+ * Replaces a running writer with one of another profile or on another node: a switchover. The Database actor passes it
+ * every event of a handoff, and persists the events of each {@link Step} before it acts on them.
  *
  * <pre>
  * state         event                               action
@@ -58,8 +58,21 @@ import java.util.OptionalInt;
  * before STOPPING_OLD  the candidate is lost        HandoffAbandoned; again after a while; HandoffFailed after too many
  * from STOPPING_OLD on anything goes wrong          as if the writer were lost: the next generation boots
  * </pre>
+ *
+ * <p>If the actor itself is to move, the freeze waits for sharding's stop message. The actor then stops once the old
+ * writer has, and its next incarnation continues from STOPPING_OLD with a quorum of its own.
  */
 final class Handoff {
+
+    /** How far the actor's own move has come. */
+    private enum Departure {
+        NONE,
+        /** The candidate and the writer are ready for the freeze. */
+        AWAITED,
+        BEGUN,
+        /** The old writer has stopped. */
+        DONE
+    }
 
     enum Timer {
         PREPARE,
@@ -75,6 +88,7 @@ final class Handoff {
     private final Computes computes;
     private final PoolsChild pools;
     private final QuorumChild quorum;
+    private final MoveRequest move;
     private final HandoffTimings timings;
     private final HandoffMetrics metrics;
 
@@ -120,7 +134,13 @@ final class Handoff {
     /** The quorum's next answer belongs to this handoff. */
     private boolean awaitsQuorum;
 
-    Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum) {
+    /** The candidate was started for a move, so it does not run on a node that is to be emptied. */
+    private boolean forMove;
+
+    private Departure departure = Departure.NONE;
+
+    Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum, MoveRequest move) {
+        this.move = move;
         this.actor = actor;
         this.computes = computes;
         this.pools = pools;
@@ -139,6 +159,11 @@ final class Handoff {
 
     /** Forgets the progress of a handoff, and cancels its timers. */
     private void reset() {
+        if (departure == Departure.BEGUN) {
+            actor.tellSelf(Database.Leave.INSTANCE);
+        }
+        departure = Departure.NONE;
+        forMove = false;
         recovering = false;
         announced = false;
         notBefore = Optional.empty();
@@ -176,7 +201,8 @@ final class Handoff {
         return switch (database.scaleState()) {
             case STEADY ->
                 database.lifecycle() == Lifecycle.READY
-                                && database.chosenProfile() != database.runningProfile()
+                                && (database.chosenProfile() != database.runningProfile()
+                                        || move.isFor(database.generation()))
                                 && !waiting
                         ? begin(database)
                         : Step.NOTHING;
@@ -187,7 +213,8 @@ final class Handoff {
                         state -> {},
                         new DrainStarted(actor.now()));
             case SWITCHING -> complete();
-            case DRAINING, STOPPING_OLD, STARTING_NEW, COOLDOWN, FAILED -> Step.NOTHING;
+            case COOLDOWN -> move.isFor(database.generation()) ? endCooldown() : Step.NOTHING;
+            case DRAINING, STOPPING_OLD, STARTING_NEW, FAILED -> Step.NOTHING;
         };
     }
 
@@ -196,9 +223,12 @@ final class Handoff {
         phases.clear();
         mark = actor.now();
         int generation = database.nextGeneration();
+        forMove = move.isFor(database.generation());
         return Step.go(
-                database.runningProfile() + " to " + database.chosenProfile() + ": "
-                        + database.scaling().choice().orElse(""),
+                database.chosenProfile() == database.runningProfile()
+                        ? "the database moves to another node"
+                        : database.runningProfile() + " to " + database.chosenProfile() + ": "
+                                + database.scaling().choice().orElse(""),
                 state -> {
                     computes.tellWriter(GenerationCommand.ShareHot.INSTANCE);
                     computes.spawnCandidate(state, generation, failures);
@@ -239,6 +269,14 @@ final class Handoff {
     }
 
     Step onFollowed(Existing database, GenerationEvent.Followed followed) {
+        if (forMove && database.scaleState() == ScaleState.PREPARING) {
+            if (!move.isFor(database.generation())) {
+                return abandon("the move to another node was cancelled", Duration.ZERO);
+            }
+            if (awaitsLeave()) {
+                return Step.NOTHING;
+            }
+        }
         if (database.scaleState() != ScaleState.PREPARING
                 || waiting
                 || readying
@@ -281,19 +319,47 @@ final class Handoff {
         actor.timers().cancel(Timer.ANSWER);
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
-        if (oldest.isPresent()) {
+        if (oldest.isPresent() && !move.isUrgent(database.generation())) {
             return postpone("waiting for a transaction that has been running for "
                     + oldest.get().toMillis() + " ms");
         }
         if (!phases.containsKey("prepare")) {
             phase("prepare");
         }
+        if (forMove && move.includesActor(database.generation())) {
+            departure = Departure.AWAITED;
+            return Step.NOTHING;
+        }
+        return freeze(forMove ? Stopping.LEAVE_DRAIN : timings.drainLimit());
+    }
+
+    /** Returns true if the handoff continues when sharding tells the actor to leave. */
+    boolean awaitsLeave() {
+        return departure == Departure.AWAITED;
+    }
+
+    Step onLeave() {
+        departure = Departure.BEGUN;
+        return freeze(Stopping.LEAVE_DRAIN);
+    }
+
+    /** Returns true if the actor may stop, because the rest of the handoff is up to its next incarnation. */
+    boolean isLeftToNextActor() {
+        return departure == Departure.DONE;
+    }
+
+    /** Continues the handoff of the previous incarnation. Its writer has stopped, or the promises will fence it. */
+    Step onAdopted(Existing database) {
+        return onWriterEnded(database);
+    }
+
+    private Step freeze(Duration drainLimit) {
         return Step.go(
                 "the candidate has caught up",
                 state -> {
                     mark = actor.now();
                     frozenSince = mark;
-                    actor.timers().start(Timer.DRAIN, timings.drainLimit());
+                    actor.timers().start(Timer.DRAIN, drainLimit);
                     actor.tellSelf(Proceed.INSTANCE);
                     pools.freeze(state, timings.freezeLimit());
                 },
@@ -306,14 +372,17 @@ final class Handoff {
             return Step.NOTHING;
         }
         return switch (event) {
-            case FreezeEvent.Drained drained -> drained(state);
+            case FreezeEvent.Drained drained -> stopWriter(state, true);
             case FreezeEvent.Thawed thawed ->
-                postpone("waiting for busy clients: transactions=" + thawed.running() + " pinned_sessions="
-                        + thawed.pinned());
+                departure == Departure.BEGUN
+                        ? stopWriter(state, false)
+                        : postpone("waiting for busy clients: transactions=" + thawed.running() + " pinned_sessions="
+                                + thawed.pinned());
         };
     }
 
-    private Step drained(ScaleState state) {
+    /** @param drained false if sessions still use the writer; a clean shutdown ends them before it saves the sequences */
+    private Step stopWriter(ScaleState state, boolean drained) {
         actor.timers().cancel(Timer.DRAIN);
         phase("drain");
         List<DatabaseEvent> events = new ArrayList<>();
@@ -323,10 +392,12 @@ final class Handoff {
         events.add(new WriterStopping(actor.now()));
         freezes = 0;
         // Clients are waiting, so this does not wait for the journal. If the actor is lost first, so is the writer.
-        computes.tellWriter(GenerationCommand.HandOver.INSTANCE);
+        computes.tellWriter(drained ? GenerationCommand.HandOver.INSTANCE : GenerationCommand.Stop.INSTANCE);
         pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
         return new Step.Go(
-                "no transaction is running", events, after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
+                drained ? "no transaction is running" : "the move cannot wait for the open transactions",
+                events,
+                after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
     }
 
     private Step postpone(String reason) {
@@ -335,7 +406,7 @@ final class Handoff {
         waiting = true;
         freezes++;
         metrics.ended("postponed");
-        Duration wait = timings.retry(freezes);
+        Duration wait = timings.retry(forMove ? 1 : freezes);
         return Step.go(
                 reason,
                 state -> {
@@ -397,6 +468,10 @@ final class Handoff {
             return Step.NOTHING;
         }
         actor.timers().cancel(Timer.STOP);
+        if (departure != Departure.NONE) {
+            departure = Departure.DONE;
+            return Step.act(() -> actor.tellSelf(Database.Leave.INSTANCE));
+        }
         phase("stop");
         awaitsQuorum = true;
         // The candidate's number was persisted when the handoff began.
@@ -513,11 +588,8 @@ final class Handoff {
                 }
                 yield proceed(database);
             }
-            // The pools answer with Thawed, which says what blocked the drain.
             case DRAIN ->
-                state == ScaleState.FREEZING || state == ScaleState.DRAINING
-                        ? Step.act(() -> pools.tell(PoolsCommand.Resume.INSTANCE))
-                        : Step.NOTHING;
+                state == ScaleState.FREEZING || state == ScaleState.DRAINING ? onDrainLimit(database) : Step.NOTHING;
             case STOP -> {
                 if (state != ScaleState.STOPPING_OLD) {
                     yield Step.NOTHING;
@@ -530,13 +602,20 @@ final class Handoff {
                 state == ScaleState.STARTING_NEW
                         ? lost("the candidate was not ready within " + timings.switchLimit())
                         : Step.NOTHING;
-            case COOLDOWN ->
-                state == ScaleState.COOLDOWN
-                        ? Step.go(
-                                "the cooldown has ended",
-                                after -> actor.tellSelf(Proceed.INSTANCE),
-                                new CooldownEnded(actor.now()))
-                        : Step.NOTHING;
+            case COOLDOWN -> state == ScaleState.COOLDOWN ? endCooldown() : Step.NOTHING;
         };
+    }
+
+    /** The pools answer Resume with Thawed, which says what blocked the drain. */
+    private Step onDrainLimit(Existing database) {
+        return departure == Departure.BEGUN || (forMove && move.isUrgent(database.generation()))
+                ? stopWriter(database.scaleState(), false)
+                : Step.act(() -> pools.tell(PoolsCommand.Resume.INSTANCE));
+    }
+
+    private Step endCooldown() {
+        actor.timers().cancel(Timer.COOLDOWN);
+        return Step.go(
+                "the cooldown has ended", after -> actor.tellSelf(Proceed.INSTANCE), new CooldownEnded(actor.now()));
     }
 }

@@ -17,25 +17,29 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.typed.ClusterShardingQuery;
-import org.apache.pekko.cluster.sharding.typed.GetClusterShardingStats;
+import org.apache.pekko.cluster.sharding.typed.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.typed.GetShardRegionState;
+import org.apache.pekko.cluster.sharding.typed.HashCodeMessageExtractor;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.japi.function.Function;
 
 /** Reaches Database actors through cluster sharding: for the API as {@link Databases}, for Gateways as leases. */
-public final class ShardedDatabases implements Databases, Histories, DatabaseLeases {
+public final class ShardedDatabases implements Databases, Histories, DatabaseLeases, Evacuation.Shards {
 
     /** Role of the nodes on which Database actors run. */
     public static final String ROLE = "compute";
 
-    private static final Duration STATS_LIMIT = Duration.ofSeconds(3);
+    private static final Duration LIST_LIMIT = Duration.ofMillis(500);
 
     private final ClusterSharding sharding;
+    private final Scheduler scheduler;
     /** As others reach this node. */
     private final Optional<String> host;
 
@@ -44,6 +48,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private ShardedDatabases(ActorSystem<?> system) {
         this.sharding = ClusterSharding.get(system);
+        this.scheduler = system.scheduler();
         this.host = Cluster.get(system).selfMember().address().getHost();
         this.createTimeout = system.settings().config().getDuration("spg99.lifecycle.create-timeout");
         this.askTimeout = system.settings().config().getDuration("spg99.lifecycle.ask-timeout");
@@ -51,27 +56,44 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     /** On a node with role {@link #ROLE}: Database actors run here. */
     public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services) {
+        return host(system, services, new NodeStates());
+    }
+
+    /** @param states decide where shards go */
+    public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services, NodeStates states) {
         ShardedDatabases databases = new ShardedDatabases(system);
+        // This is the extractor that sharding uses by default.
+        HashCodeMessageExtractor<Database.Command> extractor = new HashCodeMessageExtractor<>(
+                ClusterShardingSettings.create(system).numberOfShards());
         databases.sharding.init(
                 Entity.of(Database.KEY, entity -> Database.create(entity.getEntityId(), entity.getShard(), services))
                         .withRole(ROLE)
-                        .withAllocationStrategy(new IdleShardAllocation(() -> awakeShards(system)))
+                        .withAllocationStrategy(new ShardAllocation(states, extractor::shardId))
                         .withStopMessage(Database.Leave.INSTANCE));
         return databases;
     }
 
-    /** Actors of databases that sleep are not kept. */
-    private static CompletionStage<Set<String>> awakeShards(ActorSystem<?> system) {
-        return AskPattern.<ClusterShardingQuery, ShardRegion.ClusterShardingStats>ask(
-                        ClusterSharding.get(system).shardState(),
-                        replyTo -> new GetClusterShardingStats(Database.KEY, STATS_LIMIT, replyTo),
-                        STATS_LIMIT.multipliedBy(2),
-                        system.scheduler())
-                .thenApply(stats -> stats.getRegions().values().stream()
-                        .flatMap(region -> region.getStats().entrySet().stream())
-                        .filter(shard -> ((Integer) shard.getValue()) > 0)
-                        .map(Map.Entry::getKey)
-                        .collect(Collectors.toSet()));
+    /** Fails if a shard does not answer, because the list would be incomplete. */
+    @Override
+    public CompletionStage<Map<String, Set<String>>> local() {
+        return AskPattern.<ClusterShardingQuery, ShardRegion.CurrentShardRegionState>ask(
+                        sharding.shardState(),
+                        replyTo -> new GetShardRegionState(Database.KEY, replyTo),
+                        LIST_LIMIT,
+                        scheduler)
+                .thenApply(region -> {
+                    if (!region.getFailed().isEmpty()) {
+                        throw new IllegalStateException("shards did not answer: " + region.getFailed());
+                    }
+                    return region.getShards().stream()
+                            .collect(Collectors.toMap(
+                                    ShardRegion.ShardState::shardId, ShardRegion.ShardState::getEntityIds));
+                });
+    }
+
+    @Override
+    public void tell(String databaseId, Database.Move move) {
+        sharding.entityRefFor(Database.KEY, databaseId).tell(move);
     }
 
     /** On any other node: only the way to them. */

@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class Stopping {
 
     /** The time that running transactions get to finish when the database leaves its node. */
-    private static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
+    static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
 
     /**
      * A lease command that was passed on this recently may have reached the pools after they reported Idle. Such a
@@ -227,7 +227,12 @@ final class Stopping {
     Optional<Step.Go> stopIfDue(Existing database) {
         return deferred.filter(cause -> database.lifecycle() == Lifecycle.READY
                         && !database.scaleState().pastTheWriter())
-                .map(cause -> stopWriter(database, cause));
+                .map(cause -> cause == StopCause.MOVING ? drainDeferred(database) : stopWriter(database, cause));
+    }
+
+    private Step.Go drainDeferred(Existing database) {
+        cancelDeferred();
+        return drainOrStop(database);
     }
 
     /** Cancels the start if a stop was waiting for it, and returns the step that records this. */

@@ -164,7 +164,7 @@ final class StorageProgress {
     }
 
     /** A report during a deletion would make a Pageserver write objects after it has answered {@code Forget}. */
-    private boolean awaitsSnapshot(Existing database) {
+    boolean awaitsSnapshot(Existing database) {
         Lsn snapshotEnd = known(database).snapshotEnd().orElse(Lsn.ZERO);
         return database.lifecycle() != Lifecycle.DELETING
                 && lastAdvance

@@ -12,6 +12,7 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.LoginScope;
+import io.spg99.compute.generation.Relocation;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.lease.LeaseCommand;
@@ -158,7 +159,8 @@ final class World {
                 HandoffTimings.from(CONFIG),
                 AutoscalerSettings.from(CONFIG),
                 clock,
-                history);
+                history,
+                Relocation.NONE);
         this.database = kit.spawn(Database.create(id, shard.getRef(), services));
     }
 

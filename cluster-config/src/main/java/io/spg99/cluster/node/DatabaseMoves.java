@@ -1,0 +1,104 @@
+package io.spg99.cluster.node;
+
+import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationHost;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.HostedRun;
+import io.spg99.compute.generation.Placement;
+import io.spg99.lifecycle.database.Evacuation;
+import io.spg99.lifecycle.database.NodeStates;
+import io.spg99.lifecycle.database.ShardedDatabases;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+
+/** Starts and connects the parts of a compute node that place databases on nodes and move them between nodes. */
+final class DatabaseMoves implements GenerationHost.Listener {
+
+    /** The time that the databases get which had not moved when the drain's patience ended. */
+    private static final Duration LAST_MOVES = Duration.ofSeconds(5);
+
+    private record Started(ShardedDatabases databases, ActorRef<Evacuation.Message> evacuation) {}
+
+    private final NodeContext node;
+    private final NodeStates states = new NodeStates();
+    private final Placement placement;
+    private final ActorRef<GenerationHost.Request> host;
+
+    private Set<HostedRun> hosted = Set.of();
+
+    /** Empty until the node hosts Database actors. */
+    private Optional<Started> started = Optional.empty();
+
+    /** @param here a generation on this node */
+    DatabaseMoves(
+            NodeContext node, BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
+        this.node = node;
+        this.placement = new Placement(here, states);
+        this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
+        node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
+    }
+
+    Placement placement() {
+        return placement;
+    }
+
+    NodeStates states() {
+        return states;
+    }
+
+    /** Must precede {@link #set} and {@link #awaitEnd}. */
+    synchronized void start(ShardedDatabases databases) {
+        ActorRef<Evacuation.Message> evacuation =
+                node.spawn(Evacuation.create(node.settings().name(), host, databases, states), "evacuation");
+        evacuation.tell(new Evacuation.Hosting(hosted));
+        started = Optional.of(new Started(databases, evacuation));
+    }
+
+    synchronized void set(Evacuation.Mode mode) {
+        started.orElseThrow().evacuation().tell(mode);
+    }
+
+    synchronized CompletionStage<Done> awaitEnd(Duration patience) {
+        return AskPattern.ask(
+                started.orElseThrow().evacuation(),
+                Evacuation.AwaitEnd::new,
+                patience.plus(LAST_MOVES),
+                node.system().scheduler());
+    }
+
+    /** @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node */
+    synchronized int databases(boolean withRemoteWriters) {
+        return (int) Stream.concat(
+                        placement.databases(withRemoteWriters).stream(),
+                        hosted.stream().map(HostedRun::databaseId))
+                .filter(databaseId -> !databaseId.equals(SystemDatabase.ID))
+                .distinct()
+                .count();
+    }
+
+    /** The system database is not sharded. It moves with its singleton, or starts again when this node stops. */
+    @Override
+    public synchronized void onChanged(Set<HostedRun> runs) {
+        hosted = runs.stream()
+                .filter(run -> !run.databaseId().equals(SystemDatabase.ID))
+                .collect(Collectors.toUnmodifiableSet());
+        started.ifPresent(parts -> parts.evacuation().tell(new Evacuation.Hosting(hosted)));
+    }
+
+    /** Any request starts the database's next actor, which then adopts the candidate. */
+    @Override
+    public synchronized void onOrphaned(String databaseId) {
+        started.ifPresent(parts -> parts.databases().describe(databaseId));
+    }
+}

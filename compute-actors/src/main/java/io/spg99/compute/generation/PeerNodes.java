@@ -1,0 +1,32 @@
+package io.spg99.compute.generation;
+
+import java.util.Optional;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Port: what {@link Placement} needs to know about the compute nodes. Any thread may call it, and no call
+ * blocks.
+ */
+public interface PeerNodes {
+
+    /** For a node that knows nothing about the others. */
+    PeerNodes UNKNOWN = new PeerNodes() {};
+
+    default boolean takesGenerationsHere() {
+        return true;
+    }
+
+    default boolean takesGenerations(Address node) {
+        return true;
+    }
+
+    default Optional<String> name(Address node) {
+        return Optional.empty();
+    }
+
+    /** Returns the host that runs this generation, on whichever node. */
+    default Optional<ActorRef<GenerationHost.Request>> hostOf(HostedRun run) {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,259 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.compute.generation.GenerationHost;
+import io.spg99.compute.generation.HostedRun;
+import io.spg99.lifecycle.database.Database.Movable;
+import io.spg99.lifecycle.database.Database.Move;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/**
+ * Moves databases off this compute node: all of them while it is drained, and sleeping ones while it is closed or has
+ * more than its share. In each round it asks Database actors to get ready, and offers the shards in which all actors
+ * are. {@link ShardAllocation} then moves those. Nothing moves while no other node takes databases.
+ */
+public final class Evacuation {
+
+    private static final Duration DRAIN_ROUND = Duration.ofMillis(200);
+    private static final Duration QUIET_ROUND = Duration.ofSeconds(1);
+
+    /** How many shards a node with more than its share examines in a round. */
+    private static final int EXAMINED = 10;
+
+    /** A coordinator of the previous release ignores offers. After this many rounds a stop does not wait for it. */
+    private static final int IGNORED_ROUNDS = 20;
+
+    public sealed interface Message {}
+
+    public sealed interface Mode extends Message {}
+
+    public enum Intake implements Mode {
+        OPEN,
+        /** The node takes no databases, but keeps those that are awake. */
+        CLOSED
+    }
+
+    /** @param patience after this time, databases move even if that ends open transactions */
+    public record Draining(Duration patience) implements Mode {}
+
+    /** Answered when a node that is {@link Draining} has nothing left that it could move. */
+    public record AwaitEnd(ActorRef<Done> replyTo) implements Message {}
+
+    /** The generations that this node's host runs have changed. */
+    public record Hosting(Set<HostedRun> runs) implements Message {}
+
+    private record Listed(Optional<Map<String, Set<String>>> shards) implements Message {}
+
+    private record Answered(Movable movable) implements Message {}
+
+    private enum Timer implements Message {
+        ROUND,
+        PATIENCE
+    }
+
+    /** Port: the Database actors of the cluster. */
+    public interface Shards {
+
+        /** Returns the shards of this node, each with the databases whose actors are in memory. */
+        CompletionStage<Map<String, Set<String>>> local();
+
+        void tell(String databaseId, Move move);
+    }
+
+    private final ActorContext<Message> context;
+    private final TimerScheduler<Message> timers;
+    private final String name;
+    private final ActorRef<GenerationHost.Request> host;
+    private final Shards databases;
+    private final NodeStates states;
+    private final ActorRef<NodeStateExchange.Message> exchange;
+    private final ActorRef<Movable> answers;
+
+    private Mode mode = Intake.CLOSED;
+    private boolean urgent;
+    private boolean listing;
+    private Set<HostedRun> hosted = Set.of();
+    private Map<String, Set<String>> shards = Map.of();
+
+    /** The shards whose actors were asked in this round. */
+    private List<String> asked = List.of();
+
+    /** The answers of this round and of the last one. The last ones count too, so that an offer does not flicker. */
+    private Set<Movable> answered = new HashSet<>();
+
+    private Set<Movable> answeredBefore = Set.of();
+
+    /** The databases whose actors were here during this drain. */
+    private final Set<String> departed = new HashSet<>();
+
+    /** The rounds in a row in which all shards were offered and none has gone. */
+    private int ignored;
+
+    private final List<ActorRef<Done>> waiting = new ArrayList<>();
+
+    private Evacuation(
+            ActorContext<Message> context,
+            TimerScheduler<Message> timers,
+            String name,
+            ActorRef<GenerationHost.Request> host,
+            Shards databases,
+            NodeStates states) {
+        this.context = context;
+        this.timers = timers;
+        this.name = name;
+        this.host = host;
+        this.databases = databases;
+        this.states = states;
+        this.exchange = context.spawn(NodeStateExchange.create(states), "exchange");
+        this.answers = context.messageAdapter(Movable.class, Answered::new);
+    }
+
+    /** The actor begins its work with the first {@link Mode}. */
+    public static Behavior<Message> create(
+            String name, ActorRef<GenerationHost.Request> host, Shards databases, NodeStates states) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers ->
+                Behaviors.receiveMessage(new Evacuation(context, timers, name, host, databases, states)::onMessage)));
+    }
+
+    private Behavior<Message> onMessage(Message message) {
+        switch (message) {
+            case Mode next -> onMode(next);
+            case AwaitEnd await -> onAwaitEnd(await.replyTo());
+            case Hosting hosting -> hosted = hosting.runs();
+            case Listed listed -> onListed(listed.shards());
+            case Answered answer -> answered.add(answer.movable());
+            case Timer timer -> onTimer(timer);
+        }
+        exchange.tell(new NodeStateExchange.Told(
+                new NodeState(name, host, mode == Intake.OPEN, shards.size(), offered(), hosted)));
+        return Behaviors.same();
+    }
+
+    private void onMode(Mode next) {
+        if (!next.equals(mode)) {
+            mode = next;
+            urgent = false;
+            ignored = 0;
+            asked = List.of();
+            answered.clear();
+            departed.clear();
+            timers.cancel(Timer.PATIENCE);
+            if (next instanceof Draining draining) {
+                timers.startSingleTimer(Timer.PATIENCE, draining.patience());
+            }
+        }
+        beginRound();
+    }
+
+    private void onAwaitEnd(ActorRef<Done> replyTo) {
+        waiting.add(replyTo);
+        if (states.openPeers().isEmpty()) {
+            tellWaiting();
+        }
+    }
+
+    private void onTimer(Timer timer) {
+        switch (timer) {
+            case ROUND -> beginRound();
+            case PATIENCE -> urgent = true;
+        }
+    }
+
+    /** A node that is alone, as in dev, does not even list its shards. */
+    private void beginRound() {
+        if (states.all().stream().noneMatch(state -> state.address().hasGlobalScope())) {
+            onListed(Optional.empty());
+        } else if (!listing) {
+            listing = true;
+            context.pipeToSelf(databases.local(), (local, failure) -> new Listed(Optional.ofNullable(local)));
+        }
+    }
+
+    private void onListed(Optional<Map<String, Set<String>>> local) {
+        listing = false;
+        timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
+        boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();
+        ignored = unmoved && offered().size() == shards.size() ? ignored + 1 : 0;
+        local.ifPresent(now -> shards = now);
+        answeredBefore = answered;
+        answered = new HashSet<>();
+        asked = List.of();
+        if (states.openPeers().isEmpty()) {
+            tellWaiting();
+        } else if (local.isPresent() && mode instanceof Draining) {
+            drain();
+        } else if (local.isPresent() && surplus() > 0) {
+            List<String> all = new ArrayList<>(shards.keySet());
+            Collections.shuffle(all);
+            ask(all.stream().limit(EXAMINED).toList(), MoveKind.ACTOR_IF_ASLEEP);
+        }
+    }
+
+    private void drain() {
+        ask(List.copyOf(shards.keySet()), MoveKind.ACTOR);
+        shards.values().forEach(departed::addAll);
+        for (HostedRun run : hosted) {
+            databases.tell(run.databaseId(), new Move(MoveKind.GENERATION, run.generation(), urgent, answers));
+        }
+        boolean hostsNothing = hosted.stream().allMatch(run -> isMovable(run.databaseId(), run.generation()));
+        if (hostsNothing && (shards.isEmpty() ? !isPromoting() : ignored >= IGNORED_ROUNDS)) {
+            tellWaiting();
+        }
+    }
+
+    /** A promotion needs the journal and the Safekeepers, which a stop would disturb. */
+    private boolean isPromoting() {
+        return states.all().stream()
+                .flatMap(state -> state.hosted().stream())
+                .anyMatch(run -> run.standby() && departed.contains(run.databaseId()));
+    }
+
+    private void ask(List<String> which, MoveKind kind) {
+        asked = which;
+        which.stream()
+                .flatMap(shard -> actorsOf(shard).stream())
+                .forEach(databaseId -> databases.tell(databaseId, new Move(kind, 0, urgent, answers)));
+    }
+
+    /** Returns how many shards this node should give away. */
+    private int surplus() {
+        int fewest =
+                states.openPeers().stream().mapToInt(NodeState::shards).min().orElse(shards.size());
+        return mode == Intake.OPEN ? Math.max(0, shards.size() - fewest) / 2 : shards.size();
+    }
+
+    private Set<String> offered() {
+        return asked.stream()
+                .filter(shard -> urgent || actorsOf(shard).stream().allMatch(databaseId -> isMovable(databaseId, 0)))
+                .limit(surplus())
+                .collect(Collectors.toSet());
+    }
+
+    private Set<String> actorsOf(String shard) {
+        return shards.getOrDefault(shard, Set.of());
+    }
+
+    private boolean isMovable(String databaseId, int generation) {
+        Movable answer = new Movable(databaseId, generation);
+        return answered.contains(answer) || (mode instanceof Draining && answeredBefore.contains(answer));
+    }
+
+    private void tellWaiting() {
+        waiting.forEach(waiter -> waiter.tell(Done.getInstance()));
+        waiting.clear();
+    }
+}

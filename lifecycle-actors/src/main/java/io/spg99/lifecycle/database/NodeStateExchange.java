@@ -1,0 +1,108 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.lifecycle.LifecycleMessage;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+
+/** Sends this node's {@link NodeState} to the other compute nodes, and keeps theirs in {@link NodeStates}. */
+final class NodeStateExchange {
+
+    static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-node-states");
+
+    /** Changes within this time are sent together. */
+    private static final Duration BATCH = Duration.ofMillis(20);
+
+    /** A message can be lost, or arrive before its sender is listed. */
+    private static final Duration REPEAT = Duration.ofSeconds(1);
+
+    sealed interface Message {}
+
+    /** The state of this node or of another one. */
+    record Told(NodeState state) implements Message, LifecycleMessage {}
+
+    private record Listed(Set<ActorRef<Message>> reachable) implements Message {}
+
+    private enum Send implements Message {
+        INSTANCE
+    }
+
+    private final NodeStates states;
+    private final TimerScheduler<Message> timers;
+    private Set<ActorRef<Message>> peers = Set.of();
+    private Optional<NodeState> own = Optional.empty();
+    private boolean batching;
+
+    private NodeStateExchange(NodeStates states, TimerScheduler<Message> timers) {
+        this.states = states;
+        this.timers = timers;
+    }
+
+    static Behavior<Message> create(NodeStates states) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            ActorRef<Receptionist.Command> receptionist = context.getSystem().receptionist();
+            receptionist.tell(Receptionist.register(KEY, context.getSelf()));
+            receptionist.tell(Receptionist.subscribe(
+                    KEY,
+                    context.messageAdapter(
+                            Receptionist.Listing.class, listing -> new Listed(listing.getServiceInstances(KEY)))));
+            return Behaviors.receiveMessage(new NodeStateExchange(states, timers)::onMessage);
+        }));
+    }
+
+    private Behavior<Message> onMessage(Message message) {
+        switch (message) {
+            case Told told -> onTold(told.state());
+            case Listed listed -> onListed(listed.reachable());
+            case Send send -> send();
+        }
+        return Behaviors.same();
+    }
+
+    private void onTold(NodeState state) {
+        if (state.address().hasGlobalScope()) {
+            if (addresses().contains(state.address())) {
+                states.put(state);
+            }
+        } else if (!own.equals(Optional.of(state))) {
+            own = Optional.of(state);
+            states.put(state);
+            sendSoon();
+        }
+    }
+
+    private void onListed(Set<ActorRef<Message>> reachable) {
+        peers = reachable.stream()
+                .filter(peer -> peer.path().address().hasGlobalScope())
+                .collect(Collectors.toUnmodifiableSet());
+        states.keepOnly(addresses());
+        sendSoon();
+    }
+
+    private Set<Address> addresses() {
+        return peers.stream().map(peer -> peer.path().address()).collect(Collectors.toSet());
+    }
+
+    private void sendSoon() {
+        if (!batching) {
+            batching = true;
+            timers.startSingleTimer(Send.INSTANCE, BATCH);
+        }
+    }
+
+    private void send() {
+        batching = false;
+        own.ifPresent(state -> peers.forEach(peer -> peer.tell(new Told(state))));
+        if (!peers.isEmpty()) {
+            timers.startSingleTimer(Send.INSTANCE, REPEAT);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.spg99.lifecycle.database;
+
+import io.spg99.compute.generation.GenerationHost;
+import io.spg99.compute.generation.HostedRun;
+import io.spg99.compute.generation.PeerNodes;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The latest {@link NodeState} of this node and of each compute node that it can reach. A node of the previous release,
+ * or one that is still starting, has none. {@link NodeStateExchange} writes it, and any thread may read it.
+ */
+public final class NodeStates implements PeerNodes {
+
+    private final Map<Address, NodeState> states = new ConcurrentHashMap<>();
+
+    void put(NodeState state) {
+        states.put(state.address(), state);
+    }
+
+    void keepOnly(Set<Address> peers) {
+        states.keySet().removeIf(node -> node.hasGlobalScope() && !peers.contains(node));
+    }
+
+    Optional<NodeState> of(Address node) {
+        return Optional.ofNullable(states.get(node));
+    }
+
+    Collection<NodeState> all() {
+        return List.copyOf(states.values());
+    }
+
+    /** Returns the other nodes that take databases. */
+    List<NodeState> openPeers() {
+        return states.values().stream()
+                .filter(state -> state.open() && state.address().hasGlobalScope())
+                .toList();
+    }
+
+    @Override
+    public boolean takesGenerationsHere() {
+        return states.values().stream().noneMatch(state -> state.address().hasLocalScope() && !state.open());
+    }
+
+    /** A node without a state cannot keep a candidate for the next actor, which a closed node's databases need. */
+    @Override
+    public boolean takesGenerations(Address node) {
+        return of(node).map(NodeState::open).orElseGet(this::takesGenerationsHere);
+    }
+
+    @Override
+    public Optional<String> name(Address node) {
+        return of(node).map(NodeState::name);
+    }
+
+    @Override
+    public Optional<ActorRef<GenerationHost.Request>> hostOf(HostedRun run) {
+        return states.values().stream()
+                .filter(state -> state.hosted().contains(run))
+                .map(NodeState::host)
+                .findAny();
+    }
+}

@@ -8,13 +8,13 @@ import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 
 /** Asks a server how it is. */
-final class HttpProbe {
+public final class HttpProbe {
 
     private static final int LIMIT_MILLIS = 1000;
 
     private HttpProbe() {}
 
-    static String text(URI uri) throws IOException {
+    public static String text(URI uri) throws IOException {
         URLConnection asked = uri.toURL().openConnection();
         asked.setConnectTimeout((int) ChildProcess.START_LIMIT.toMillis());
         asked.setReadTimeout((int) ChildProcess.START_LIMIT.toMillis());
@@ -24,7 +24,7 @@ final class HttpProbe {
     }
 
     /** Whether it answers with status 200, soon. */
-    static boolean isOk(URI uri) {
+    public static boolean isOk(URI uri) {
         try {
             HttpURLConnection asked = (HttpURLConnection) uri.toURL().openConnection();
             asked.setConnectTimeout(LIMIT_MILLIS);

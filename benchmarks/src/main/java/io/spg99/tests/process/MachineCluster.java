@@ -322,27 +322,14 @@ public final class MachineCluster implements AutoCloseable {
         return Integer.parseInt(worker.substring(1));
     }
 
-    /** What the nodes have logged, for whoever looks for the cause of a failure. */
-    private void keepLogs() throws IOException {
-        String kept = System.getProperty("spg99.node.logs");
-        if (kept == null) {
-            return;
-        }
-        Path to = Files.createDirectories(Path.of(kept).resolve(String.valueOf(root.getFileName())));
-        for (int machine = 1; machine <= last; machine++) {
-            Path log = data(machine).resolve("logs").resolve("spg99.log");
-            if (Files.exists(log)) {
-                Files.copy(log, to.resolve("m" + machine + ".log"), StandardCopyOption.REPLACE_EXISTING);
-            }
-        }
-    }
-
     @Override
     public void close() throws IOException {
         nodes.values().forEach(ClusterNodeProcess::close);
         storage.ifPresent(S3Server::close);
         machines.close();
-        keepLogs();
+        for (int machine = 1; machine <= last; machine++) {
+            NodeLogs.keep(root, "m" + machine, data(machine));
+        }
         FileTree.delete(root);
     }
 }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.Slow;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineProcess;
 import io.spg99.tests.process.PrintedDsn;
@@ -25,8 +25,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** A platform of five machines, each with an address and a directory of its own, from the first node to the first query. */
-@Slow
+/**
+ * A platform of five machines, each with an address and a directory of its own, from the first node to the first query.
+ * It needs no root. In every build, {@code ThreeMachinesIT} and {@code ClusterIT} make the same checks.
+ */
+@LongRunning
 @Isolated
 class JoinIT {
 

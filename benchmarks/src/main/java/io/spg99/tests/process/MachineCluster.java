@@ -138,7 +138,7 @@ public final class MachineCluster implements AutoCloseable {
         Joining.run(config(machine), token, said -> {});
     }
 
-    private Path data(int machine) {
+    public Path data(int machine) {
         return root.resolve("machine" + machine);
     }
 

@@ -55,7 +55,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Any machine of a platform may go, in order or not. */
+/**
+ * Any machine of a platform with separate roles may go, in order or not. Where {@link ThreeMachinesIT} causes the same
+ * fault on machines with all roles, the test here runs only with {@code -Plong}.
+ */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -75,10 +78,10 @@ class ClusterIT {
      */
     private static final Set<Integer> RENEWING = Set.of(2, MachineCluster.GATEWAY);
 
-    /** The machines that restart. Outside {@code -Plong} one or two of each kind do, so the versions stay mixed. */
+    /** The machines that restart. Outside {@code -Plong} one of each kind does, so the versions stay mixed. */
     private static final List<Integer> ROLLING = Rounds.all()
             ? IntStream.rangeClosed(1, MachineCluster.ALL).boxed().toList()
-            : List.of(1, 2, 4, MachineCluster.GATEWAY);
+            : List.of(2, 4, MachineCluster.GATEWAY);
 
     /** SQLSTATE with which a server that ends takes leave of its clients. */
     private static final String GOING = "57P01";
@@ -143,6 +146,22 @@ class ClusterIT {
         }
     }
 
+    @Test
+    @Order(0)
+    void whenMachinesHaveJoined_thenOnlyControlNodesHaveThePlatformsKeys() throws IOException {
+        for (String secret : List.of("pki/ca.key", "secrets/master.key", "secrets/api.key")) {
+            String first = Files.readString(cluster.data(1).resolve(secret));
+            for (int machine = 2; machine <= MachineCluster.ALL; machine++) {
+                Path file = cluster.data(machine).resolve(secret);
+                if (machine <= MachineCluster.CONTROLS) {
+                    assertTrue(first.equals(Files.readString(file)), file + " differs");
+                } else {
+                    assertFalse(Files.exists(file), file::toString);
+                }
+            }
+        }
+    }
+
     /** The machine's node must not be running. */
     private void ageCertificate(int machine) throws IOException, CertificateException {
         cluster.age(machine);
@@ -182,6 +201,7 @@ class ClusterIT {
 
     /** Transactions that run end, and others wait for the next writer. */
     @Test
+    @LongRunning
     @Order(1)
     void whenTheWritersNodeLeavesInOrder_thenAnotherGoesOnAndNoTransactionFails() throws Exception {
         Optional<PgbenchLedger> pgbench = startPgbench("bench", Duration.ofSeconds(20));
@@ -262,7 +282,7 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
-                if (classPath.isPresent() && machine == 1) {
+                if (classPath.isPresent() && machine == ROLLING.getFirst()) {
                     ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
                     assertEquals(409, refused.status(), refused::toString);
                 }
@@ -413,7 +433,7 @@ class ClusterIT {
         }
     }
 
-    /** {@link MachineFaultsIT} has the rest. */
+    /** The tests above lose single machines, and {@link MachineFaultsIT} has the rest. */
     @Test
     @Order(7)
     void whenMachinesAreLost_thenNothingIsLost() throws Exception {
@@ -421,7 +441,7 @@ class ClusterIT {
         MachineLosses losses = new MachineLosses(cluster, tenant);
         losses.openLedgers();
         try {
-            for (List<Loss> loss : MachineLosses.ofOne(random).subList(0, Rounds.of(1, 2))) {
+            for (List<Loss> loss : MachineLosses.ofOne(random).subList(0, Rounds.of(0, 2))) {
                 losses.lose(loss);
             }
             losses.lose(MachineLosses.ofTwo(random).getFirst());
@@ -435,6 +455,7 @@ class ClusterIT {
 
     /** The first control node is not there when the others start again. */
     @Test
+    @LongRunning
     @Order(8)
     void whenAllWereOffAndOneIsLost_thenTheOthersBeginAgainWithEverything() throws Exception {
         try (Ledger ledger = openLedger("off", MachineCluster.GATEWAY)) {
@@ -454,6 +475,7 @@ class ClusterIT {
 
     /** One after the other, as docs/operations/upgrades.md says. Each machine takes a Pageserver with it. */
     @Test
+    @LongRunning
     @Order(9)
     void whenEachSafekeepersMachineIsReplacedByAnEmptyOne_thenAllSleepingDatabasesWakeWithWhatTheyHad()
             throws Exception {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -69,7 +70,9 @@ class OtherNodeIT {
         return database.awaitProfile(profile);
     }
 
+    /** In every build, {@code ThreeMachinesIT} kills the machine of a writer. */
     @Test
+    @LongRunning
     void givenClientsAtWorkOverAWriterOnTheOtherNode_whenEitherNodeIsLost_thenOneWriterServesAndNothingIsLost()
             throws Exception {
         TestDatabase database = platform.createDatabase();
@@ -80,9 +83,7 @@ class OtherNodeIT {
             ledger.awaitProgress(100);
             assertEquals(Map.of(), ledger.failures());
 
-            if (Rounds.all()) {
-                loseTheProgram(database, ledger);
-            }
+            loseTheProgram(database, ledger);
             long generation = database.generation();
             node.kill();
             database.awaitReadyAfter(generation);

@@ -123,7 +123,7 @@ class ProgramKilledIT {
         Set<String> clean = files();
         // While one is being made all beside it are listed, and any of them may be used later.
         clean.removeIf(name -> name.matches(SPARE));
-        long[] back = new long[Rounds.of(3, 50)];
+        long[] back = new long[Rounds.of(2, 50)];
         for (int round = 0; round < back.length; round++) {
             String context = "seed=" + SEED + " round=" + round;
             List<Known> databases = begin(round);

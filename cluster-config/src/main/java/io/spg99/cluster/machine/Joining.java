@@ -65,7 +65,7 @@ public final class Joining {
         }
         Map<String, SigningRequest> requests = new TreeMap<>();
         for (String name : RoleIdentities.names(file.roles())) {
-            requests.put(name, SigningRequest.make());
+            requests.put(name, SigningRequest.makeFor(file.name()));
         }
         save(requests, client.join(application(token, requests)));
     }
@@ -85,6 +85,12 @@ public final class Joining {
         for (Map.Entry<String, SigningRequest> request : requests.entrySet()) {
             String name = request.getKey();
             request.getValue().save(pki, name, text(papers.path("certificates"), name));
+        }
+        for (String name : RoleIdentities.names(Role.OF_NODES)) {
+            if (!requests.containsKey(name) && !name.equals(PlatformPki.GATEWAY_SERVER)) {
+                // It is from an earlier join and may be revoked. A control node issues a new one if it needs it.
+                Files.deleteIfExists(PlatformPki.files(pki, name).certificate());
+            }
         }
         directory.keep(ClusterNode.SYSTEM_TIMELINE, HexFormat.of().parseHex(text(papers, "system_timeline")));
         directory.enterRecovery(papers.path("recovery").asInt());

@@ -4,6 +4,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.lifecycle.http.NodeAdmission;
 import io.spg99.storage.tls.FollowedFiles;
+import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.security.PublicKey;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -32,6 +34,7 @@ final class Admission implements NodeAdmission {
     private final NodeSettings.Secrets secrets;
     private final int recovery;
     private final Supplier<List<String>> urls;
+    private final Optional<Revocations> revocations;
     private final Executor blocking;
     private final FollowedFiles<String> cas;
 
@@ -40,11 +43,13 @@ final class Admission implements NodeAdmission {
             NodeSettings.Secrets secrets,
             int recovery,
             Supplier<List<String>> urls,
+            Optional<Revocations> revocations,
             Executor blocking) {
         this.authority = authority;
         this.secrets = secrets;
         this.recovery = recovery;
         this.urls = urls;
+        this.revocations = revocations;
         this.blocking = blocking;
         this.cas = new FollowedFiles<>(
                 List.of(authority.caCertificate()), replacing -> Files.readString(authority.caCertificate()));
@@ -76,7 +81,17 @@ final class Admission implements NodeAdmission {
 
     @Override
     public CompletionStage<Papers> admit(Applicant applicant) {
-        return CompletableFuture.supplyAsync(() -> papers(applicant), blocking);
+        return CompletableFuture.supplyAsync(() -> papers(applicant), blocking)
+                .thenCompose(papers -> record(applicant, papers).thenApply(done -> papers));
+    }
+
+    /** The previous release sends no name. Such a node reports its certificates when it is upgraded. */
+    private CompletionStage<?> record(Applicant applicant, Papers papers) {
+        Optional<String> name =
+                SigningRequest.node(Objects.requireNonNull(applicant.requests().get(TlsIdentity.MEMBER)));
+        return name.isPresent() && revocations.isPresent()
+                ? revocations.get().joined(name.get(), papers.certificates())
+                : CompletableFuture.completedStage(papers);
     }
 
     private Papers papers(Applicant applicant) {

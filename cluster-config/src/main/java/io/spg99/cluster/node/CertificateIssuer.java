@@ -5,7 +5,7 @@ import io.spg99.cluster.pki.SigningRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,35 +40,32 @@ final class CertificateIssuer {
 
     private CertificateIssuer() {}
 
-    static Behavior<Request> create(PlatformPki authority) {
+    static Behavior<Request> create(PlatformPki authority, Revocations revocations) {
         return Behaviors.setup(context -> {
             context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
             return Behaviors.receiveMessage(request -> {
                 Address node = request.replyTo().path().address();
-                if (names(context.getSystem(), node)
-                        .containsAll(request.requests().keySet())) {
-                    issue(authority, node, request);
-                } else {
-                    LOG.warn(
-                            "certificates refused because the node's roles do not need them: node={} names={}",
-                            node,
-                            request.requests().keySet());
-                }
+                member(context.getSystem(), node)
+                        .filter(member -> RoleIdentities.names(Role.named(member.getRoles()))
+                                .containsAll(request.requests().keySet()))
+                        .ifPresentOrElse(
+                                member -> issue(authority, revocations, SeenMember.nameOf(member), request),
+                                () -> LOG.warn(
+                                        "certificates refused because the node's roles do not need them: node={} names={}",
+                                        node,
+                                        request.requests().keySet()));
                 return Behaviors.same();
             });
         });
     }
 
-    /** Returns the names of the certificates that a member's roles need; none if the node is not a member. */
-    private static Set<String> names(ActorSystem<?> system, Address node) {
+    private static Optional<Member> member(ActorSystem<?> system, Address node) {
         return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
                 .filter(member -> member.address().equals(node))
-                .findFirst()
-                .<Set<String>>map(member -> RoleIdentities.names(Role.named(member.getRoles())))
-                .orElse(Set.of());
+                .findFirst();
     }
 
-    private static void issue(PlatformPki authority, Address node, Request request) {
+    private static void issue(PlatformPki authority, Revocations revocations, String node, Request request) {
         Map<String, String> certificates = new TreeMap<>();
         try {
             for (Map.Entry<String, String> wanted : request.requests().entrySet()) {
@@ -79,7 +77,15 @@ final class CertificateIssuer {
             LOG.warn("certificates refused: node={}", node, e);
             return;
         }
-        LOG.info("certificates renewed: node={} names={}", node, certificates.keySet());
-        request.replyTo().tell(new Issued(certificates));
+        revocations.renewed(node, certificates).whenComplete((valid, failure) -> {
+            if (failure != null) {
+                LOG.warn("certificates refused because they cannot be recorded: node={}", node, failure);
+            } else if (valid) {
+                LOG.info("certificates renewed: node={} names={}", node, certificates.keySet());
+                request.replyTo().tell(new Issued(certificates));
+            } else {
+                LOG.warn("certificates refused because the node was removed: node={}", node);
+            }
+        });
     }
 }

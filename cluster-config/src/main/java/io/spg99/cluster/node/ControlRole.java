@@ -45,6 +45,7 @@ final class ControlRole {
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     private final NodeHealth health;
+    private final Optional<Revocations> revocations;
     private final NodeList nodes;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
@@ -59,11 +60,12 @@ final class ControlRole {
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
 
-    ControlRole(NodeContext node, NodeHealth health, NodeList nodes) {
+    ControlRole(NodeContext node, NodeHealth health, NodeList nodes, Optional<Revocations> revocations) {
         this.node = node;
         this.settings = node.settings();
         this.system = node.system();
         this.health = health;
+        this.revocations = revocations;
         this.nodes = nodes;
     }
 
@@ -207,6 +209,7 @@ final class ControlRole {
                 settings.secrets(),
                 settings.member().recovery(),
                 this::apiUrls,
+                revocations,
                 node.resources().blocking());
     }
 

@@ -64,6 +64,7 @@ public final class Node {
     private final StorageDiscovery discovery;
     private final NodeHealth health;
     private final Drain drain;
+    private final Optional<Revocations> revocations;
     private final NodeList nodes;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
@@ -80,12 +81,13 @@ public final class Node {
         this.system = context.system();
         this.journal = journal;
         this.drain = new Drain(context.config());
-        this.nodes = NodeList.start(context, drain);
+        this.revocations = Revocations.start(context);
+        this.nodes = NodeList.start(context, drain, revocations);
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers);
         this.gateway = new GatewayRole(context, processGateway);
-        this.control = new ControlRole(context, health, nodes);
+        this.control = new ControlRole(context, health, nodes, revocations);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -161,6 +163,7 @@ public final class Node {
         discovery.start();
         if (tls) {
             startCertificateRenewal();
+            RefusalProbe.start(context, waiting);
         }
         context.pki().authority().ifPresent(ca -> OwnRenewal.schedule(context, ca));
         if (settings.has(Role.SAFEKEEPER)) {
@@ -228,7 +231,10 @@ public final class Node {
                             Clock.systemUTC()),
                     "certificate-renewal");
         }
-        context.pki().authority().ifPresent(ca -> context.spawn(CertificateIssuer.create(ca), "certificate-issuer"));
+        context.pki()
+                .authority()
+                .ifPresent(ca ->
+                        context.spawn(CertificateIssuer.create(ca, revocations.orElseThrow()), "certificate-issuer"));
     }
 
     private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {

@@ -4,10 +4,12 @@ import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -23,10 +25,11 @@ final class NodeList implements ClusterNodes {
     private final ActorSystem<?> system;
     private final int gatewayPort;
     private final ActorRef<NodeRegistry.Message> registry;
+    private final Optional<Revocations> revocations;
     private volatile NodeTable table;
 
     /** The records of {@code dev} are not stored, so a cluster that later uses its directory does not miss it. */
-    static NodeList start(NodeContext node, Drain drain) {
+    static NodeList start(NodeContext node, Drain drain, Optional<Revocations> revocations) {
         NodeSettings settings = node.settings();
         return new NodeList(
                 node.system(),
@@ -34,6 +37,7 @@ final class NodeList implements ClusterNodes {
                 settings.doors().gateway(),
                 settings.member().tls().map(inCluster -> new NodeRecordsFile(settings.data())),
                 drain,
+                revocations,
                 node.resources().blocking());
     }
 
@@ -44,9 +48,11 @@ final class NodeList implements ClusterNodes {
             int gatewayPort,
             Optional<NodeRecordsFile> file,
             Drain drain,
+            Optional<Revocations> revocations,
             Executor blocking) {
         this.system = system;
         this.gatewayPort = gatewayPort;
+        this.revocations = revocations;
         NodeRecords stored = file.map(NodeRecordsFile::read).orElse(NodeRecords.EMPTY);
         drain.set(Drain.Reason.OPERATOR, stored.drained(name));
         this.table = new NodeTable(stored, List.of(), Map.of(), false);
@@ -75,6 +81,40 @@ final class NodeList implements ClusterNodes {
 
     @Override
     public CompletionStage<Outcome> change(String name, Change change) {
+        if (change != Change.REMOVE || revocations.isEmpty()) {
+            return record(name, change);
+        }
+        // The certificates come first, because the request cannot be repeated for a node that is no longer listed.
+        return table.obstacle(name, change)
+                .map(CompletableFuture::completedStage)
+                .orElseGet(() -> revocations.get().revoke(name).thenCompose(revoked -> remove(name, revoked)));
+    }
+
+    private CompletionStage<Outcome> remove(String name, Revocations.Result revoked) {
+        if (revoked == Revocations.Result.NOT_STORED) {
+            return CompletableFuture.completedStage(new Failed("this control node cannot store the revocation:"
+                    + " check the disk of its data directory, or send the request to another control node"));
+        }
+        return record(name, Change.REMOVE)
+                .thenApply(outcome -> outcome instanceof Changed changed
+                        ? new Changed(changed.node(), warnings(changed.node(), revoked))
+                        : outcome);
+    }
+
+    private static List<String> warnings(ClusterNode node, Revocations.Result revoked) {
+        List<String> warnings = new ArrayList<>();
+        if (revoked == Revocations.Result.NONE_KNOWN) {
+            warnings.add("The platform knows none of its certificates, so they stay valid. Unless its disk was erased,"
+                    + " run 'spg99 rotate ca'.");
+        }
+        if (node.roles().contains(Role.CONTROL.word())) {
+            warnings.add("Its disk has the CA's key, the master key and the bootstrap API key. Unless that disk was"
+                    + " erased, replace them: see 'spg99 rotate --help' and 'spg99 key --help'.");
+        }
+        return warnings;
+    }
+
+    private CompletionStage<Outcome> record(String name, Change change) {
         return AskPattern.<NodeRegistry.Message, Outcome>ask(
                 registry, replyTo -> new NodeRegistry.Request(name, change, replyTo), CHANGE_LIMIT, system.scheduler());
     }

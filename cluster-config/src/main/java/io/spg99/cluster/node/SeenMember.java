@@ -47,6 +47,10 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
         return new SeenMember(name.orElse(host), name.isPresent(), uid, facts, stage(member.status()), reachable, now);
     }
 
+    static String nameOf(Member member) {
+        return of(member, true, 0).name();
+    }
+
     SeenMember joining() {
         return new SeenMember(name, named, uid, facts, Stage.JOINING, reachable, since);
     }

@@ -63,6 +63,10 @@ public final class PlatformPki implements Identities {
     private static final int CA_DAYS = 3650;
     private static final int CERTIFICATE_DAYS = 730;
     private static final int RENEW_DAYS = 365;
+
+    /** A certificate is valid from before it was issued, because the clocks of the nodes need not agree. */
+    private static final Duration BACKDATING = Duration.ofHours(1);
+
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final ReentrantLock THREADS = new ReentrantLock();
 
@@ -287,6 +291,10 @@ public final class PlatformPki implements Identities {
         return !clock.instant().isBefore(issued.getNotAfter().toInstant().minus(Duration.ofDays(RENEW_DAYS)));
     }
 
+    static Instant issuedAt(X509Certificate issued) {
+        return issued.getNotBefore().toInstant().plus(BACKDATING);
+    }
+
     private static List<String> issuedFor(X509Certificate issued) throws GeneralSecurityException {
         List<String> names = new ArrayList<>();
         for (List<?> name : issued.getSubjectAlternativeNames()) {
@@ -354,8 +362,7 @@ public final class PlatformPki implements Identities {
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(127, RANDOM),
-                        // An hour back: the clocks of the parts need not agree to the second.
-                        Date.from(now.minus(Duration.ofHours(1))),
+                        Date.from(now.minus(BACKDATING)),
                         Date.from(now.plus(Duration.ofDays(days))),
                         subject,
                         key)

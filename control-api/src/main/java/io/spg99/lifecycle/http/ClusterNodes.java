@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.time.Instant;
@@ -34,8 +36,22 @@ public interface ClusterNodes {
 
     sealed interface Outcome {}
 
-    /** @param node as it is listed now, or as it was listed before its removal */
-    record Changed(ClusterNode node) implements Outcome {}
+    /**
+     * @param node     as it is listed now, or as it was listed before its removal
+     * @param warnings what a removal leaves for the operator to do
+     */
+    record Changed(
+            @JsonUnwrapped ClusterNode node,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings) implements Outcome {
+
+        public Changed {
+            warnings = List.copyOf(warnings);
+        }
+
+        public Changed(ClusterNode node) {
+            this(node, List.of());
+        }
+    }
 
     record NoSuchNode() implements Outcome {}
 

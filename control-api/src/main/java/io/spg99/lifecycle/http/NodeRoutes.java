@@ -102,7 +102,7 @@ final class NodeRoutes {
         String name = URLDecoder.decode(request.path("node").replace("+", "%2B"), StandardCharsets.UTF_8);
         return nodes.change(name, change).thenApply(outcome -> switch (outcome) {
             case ClusterNodes.Changed changed ->
-                Responses.json(change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed.node());
+                Responses.json(change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed);
             case ClusterNodes.NoSuchNode none ->
                 throw ApiError.notFound("there is no node with this name: GET /v2/nodes lists the nodes");
             case ClusterNodes.Refused refused -> throw ApiError.conflict(refused.reason());

@@ -1,0 +1,237 @@
+package io.spg99.cluster.node;
+
+import io.spg99.cluster.pki.CertificateRecords;
+import java.math.BigInteger;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+
+/**
+ * Keeps this node's copy of the {@link CertificateRecords} equal to the other copies, and stores it. It runs on every
+ * node of a cluster. The records are not in the catalog, because nodes join before there is one, and because a
+ * Safekeeper needs them too.
+ *
+ * <pre>
+ * on                          does
+ * a change made on this node  sends its copy to all peers, and answers when it is stored
+ * a new peer                  sends its copy to that peer
+ * a tick                      reads the node's own certificates, and sends a digest to the next peer
+ * a digest                    answers with its copy if that differs, which makes up for lost messages
+ * another node's copy         merges it
+ * </pre>
+ */
+final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Message> {
+
+    private static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-certificate-registry");
+
+    private static final Duration TICK = Duration.ofSeconds(1);
+
+    sealed interface Message {}
+
+    /** From this node only. */
+    record Update(Change change, ActorRef<Updated> replyTo) implements Message {}
+
+    @FunctionalInterface
+    interface Change {
+        CertificateRecords apply(CertificateRecords records, long now);
+    }
+
+    /** @param stored false if this node's disk has failed; the peers get the change anyway */
+    record Updated(CertificateRecords before, CertificateRecords after, boolean stored) {}
+
+    record Digest(int digest, ActorRef<Message> from) implements Message, NodeMessage {}
+
+    record Copy(CertificateRecords records) implements Message, NodeMessage {}
+
+    private record Peers(Set<ActorRef<Message>> all) implements Message {}
+
+    /** @param certificates none if they could not be read */
+    private record Own(List<X509Certificate> certificates) implements Message {}
+
+    private record Stored(CertificateRecords records, List<Waiting> waiting, Optional<Throwable> failure)
+            implements Message {}
+
+    private enum Tick implements Message {
+        INSTANCE
+    }
+
+    private record Waiting(ActorRef<Updated> replyTo, CertificateRecords before, CertificateRecords after) {}
+
+    /**
+     * @param own       reads this node's certificates, off the actor
+     * @param store     writes this node's copy, off the actor
+     * @param onRemoved is called once, if one of this node's certificates is revoked
+     */
+    record Ports(
+            Supplier<CompletionStage<List<X509Certificate>>> own,
+            Function<CertificateRecords, CompletionStage<?>> store,
+            Runnable onRemoved,
+            InstantSource clock) {}
+
+    private final String name;
+    private final Ports ports;
+
+    /** The updates that the next write stores. */
+    private final List<Waiting> waiting = new ArrayList<>();
+
+    /** Each certificate is taken over once, or two nodes with copies of one directory would take turns for ever. */
+    private final Set<BigInteger> takenOver = new HashSet<>();
+
+    private CertificateRecords records;
+    private CertificateRecords stored = CertificateRecords.EMPTY;
+    private List<ActorRef<Message>> peers = List.of();
+    private int ticks;
+    private boolean reading;
+    private boolean storing;
+    private boolean storeFails;
+    private boolean removed;
+
+    /** @param records what this node's file contains */
+    static Behavior<Message> create(String name, CertificateRecords records, Ports ports) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            timers.startTimerWithFixedDelay(Tick.INSTANCE, TICK);
+            context.getSelf().tell(Tick.INSTANCE);
+            return new CertificateRegistry(context, name, records, ports);
+        }));
+    }
+
+    private CertificateRegistry(ActorContext<Message> context, String name, CertificateRecords records, Ports ports) {
+        super(context);
+        context.setLoggerName(CertificateRegistry.class);
+        this.name = name;
+        this.records = records;
+        this.ports = ports;
+        ActorRef<Receptionist.Listing> listings = context.messageAdapter(
+                Receptionist.Listing.class, listing -> new Peers(listing.getServiceInstances(KEY)));
+        context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
+        context.getSystem().receptionist().tell(Receptionist.subscribe(KEY, listings));
+    }
+
+    @Override
+    public Receive<Message> createReceive() {
+        return newReceiveBuilder().onMessage(Message.class, this::onMessage).build();
+    }
+
+    private Behavior<Message> onMessage(Message message) {
+        switch (message) {
+            case Update update -> onUpdate(update);
+            case Peers listed -> onPeers(listed.all());
+            case Tick tick -> onTick();
+            case Own own -> onOwn(own.certificates());
+            case Digest digest -> onDigest(digest);
+            case Copy copy -> use(records.merge(copy.records()));
+            case Stored done -> onStored(done);
+        }
+        return this;
+    }
+
+    private void onUpdate(Update update) {
+        CertificateRecords after = update.change().apply(records, ports.clock().millis());
+        waiting.add(new Waiting(update.replyTo(), records, after));
+        publish(after);
+    }
+
+    private void onPeers(Set<ActorRef<Message>> all) {
+        List<ActorRef<Message>> before = peers;
+        peers = all.stream()
+                .filter(peer -> !peer.equals(getContext().getSelf()))
+                .toList();
+        peers.stream().filter(peer -> !before.contains(peer)).forEach(peer -> peer.tell(new Copy(records)));
+    }
+
+    private void onTick() {
+        if (!reading) {
+            reading = true;
+            getContext().pipeToSelf(ports.own().get(), (own, failure) -> new Own(failure == null ? own : List.of()));
+        }
+        if (!peers.isEmpty()) {
+            peers.get(Math.floorMod(ticks++, peers.size()))
+                    .tell(new Digest(records.digest(), getContext().getSelf()));
+        }
+        use(records);
+    }
+
+    private void onOwn(List<X509Certificate> own) {
+        reading = false;
+        long now = ports.clock().millis();
+        List<X509Certificate> moved = own.stream()
+                .filter(certificate -> records.isHeldByOther(name, certificate))
+                .filter(certificate -> !takenOver.contains(certificate.getSerialNumber()))
+                .toList();
+        moved.forEach(certificate -> takenOver.add(certificate.getSerialNumber()));
+        CertificateRecords next =
+                records.reported(name, own).renamed(name, moved, now).withoutExpired(now);
+        if (!next.equals(records)) {
+            publish(next);
+        }
+        if (!removed && own.stream().anyMatch(records.revoked()::contains)) {
+            removed = true;
+            ports.onRemoved().run();
+        }
+    }
+
+    private void onDigest(Digest digest) {
+        if (digest.digest() != records.digest()) {
+            digest.from().tell(new Copy(records));
+        }
+    }
+
+    private void publish(CertificateRecords next) {
+        use(next);
+        peers.forEach(peer -> peer.tell(new Copy(records)));
+    }
+
+    private void use(CertificateRecords next) {
+        records = next.withoutExpired(ports.clock().millis());
+        store();
+    }
+
+    /** One write runs at a time, so that an older copy never replaces a newer one. */
+    private void store() {
+        if (storing || (records.equals(stored) && waiting.isEmpty())) {
+            return;
+        }
+        storing = true;
+        CertificateRecords written = records;
+        List<Waiting> answered = List.copyOf(waiting);
+        waiting.clear();
+        getContext()
+                .pipeToSelf(
+                        ports.store().apply(written),
+                        (done, failure) -> new Stored(written, answered, Optional.ofNullable(failure)));
+    }
+
+    /** The next tick repeats a write that has failed. */
+    private void onStored(Stored done) {
+        storing = false;
+        boolean failed = done.failure().isPresent();
+        done.waiting().forEach(one -> one.replyTo().tell(new Updated(one.before(), one.after(), !failed)));
+        if (!failed) {
+            stored = done.records();
+            store();
+        } else if (!storeFails) {
+            getContext()
+                    .getLog()
+                    .warn(
+                            "cannot store the list of certificates, will retry: {}",
+                            done.failure().get().toString());
+        }
+        storeFails = failed;
+    }
+}

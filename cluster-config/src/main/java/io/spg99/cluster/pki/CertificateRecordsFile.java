@@ -1,0 +1,79 @@
+package io.spg99.cluster.pki;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.cluster.files.DurableFiles;
+import io.spg99.storage.tls.RevokedSerials;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's copy of the {@link CertificateRecords}, and the {@link RevokedSerials} that follow from it. The names of the
+ * records' fields are part of the format. Its methods block.
+ */
+public final class CertificateRecordsFile {
+
+    private static final int FORMAT = 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(CertificateRecordsFile.class);
+
+    private static final ObjectMapper JSON = new ObjectMapper()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+
+    private record Content(
+            int format, Map<BigInteger, CertificateRecords.Holding> certificates, Map<String, Long> removals) {
+
+        Content {
+            if (format != FORMAT) {
+                throw new IllegalArgumentException("unknown format: " + format);
+            }
+            certificates = Map.copyOf(certificates);
+            removals = Map.copyOf(removals);
+        }
+    }
+
+    private final Path records;
+    private final Path revoked;
+
+    /** @param directory {@code pki} */
+    public CertificateRecordsFile(Path directory) {
+        records = directory.resolve("certificates.json");
+        revoked = RevokedSerials.beside(directory.resolve(PlatformPki.CA));
+    }
+
+    /** A file that cannot be read does not keep the node from starting, because the other nodes have copies. */
+    public CertificateRecords read() {
+        if (!Files.exists(records)) {
+            return CertificateRecords.EMPTY;
+        }
+        try {
+            Content content = JSON.readValue(records.toFile(), Content.class);
+            return content == null
+                    ? CertificateRecords.EMPTY
+                    : new CertificateRecords(content.certificates(), content.removals());
+        } catch (IOException e) {
+            LOG.warn("cannot read {}, so it is fetched from the other nodes: {}", records, e.toString());
+            return CertificateRecords.EMPTY;
+        }
+    }
+
+    /** Only adds to the revoked serial numbers, so that lost records cannot make a certificate valid again. */
+    public void write(CertificateRecords current) throws IOException {
+        Set<BigInteger> serials = new HashSet<>(RevokedSerials.read(revoked).serials());
+        if (serials.addAll(current.revoked().serials())) {
+            DurableFiles.write(revoked, new RevokedSerials(serials).text().getBytes(StandardCharsets.US_ASCII));
+        }
+        DurableFiles.write(
+                records, JSON.writeValueAsBytes(new Content(FORMAT, current.certificates(), current.removals())));
+    }
+}

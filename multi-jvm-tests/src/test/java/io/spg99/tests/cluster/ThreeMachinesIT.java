@@ -52,6 +52,18 @@ class ThreeMachinesIT {
     }
 
     @Test
+    @Order(10)
+    void whenEachMachineIsRestarted_thenClientsOfTheOtherGatewaysGetNoError() throws Exception {
+        new PlannedWork(cluster).restartEachMachine();
+    }
+
+    @Test
+    @Order(11)
+    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
+        new PlannedWork(cluster).freezeMachines();
+    }
+
+    @Test
     @Order(99)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();

@@ -58,6 +58,7 @@ public final class Ledger implements AutoCloseable {
 
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicLong longestNanos = new AtomicLong();
+    private final AtomicLong longestGapNanos = new AtomicLong();
     private volatile boolean running = true;
     private volatile Progress progress = new Progress(Long.MAX_VALUE);
 
@@ -198,6 +199,11 @@ public final class Ledger implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(longestNanos.getAndSet(0));
     }
 
+    /** The longest time between two commits of one client, errors and logins included, since this was last asked. */
+    public Duration takeLongestGap() {
+        return Duration.ofNanos(longestGapNanos.getAndSet(0));
+    }
+
     private Connection connect() throws SQLException {
         return DriverManager.getConnection(url, login);
     }
@@ -218,6 +224,8 @@ public final class Ledger implements AutoCloseable {
         private int acknowledged;
 
         private int asked;
+
+        private long lastCommitNanos = System.nanoTime();
 
         Client(int client, SplittableRandom random) {
             this.client = client;
@@ -273,7 +281,10 @@ public final class Ledger implements AutoCloseable {
                 throw e;
             }
             history.acknowledged(transfer);
-            longestNanos.accumulateAndGet(System.nanoTime() - began, Math::max);
+            long now = System.nanoTime();
+            longestNanos.accumulateAndGet(now - began, Math::max);
+            longestGapNanos.accumulateAndGet(now - lastCommitNanos, Math::max);
+            lastCommitNanos = now;
             if (seen < acknowledged || seen > before) {
                 anomalies.add("stale or invented read: client=%d acknowledged=%d asked=%d read=%d"
                         .formatted(client, acknowledged, before, seen));

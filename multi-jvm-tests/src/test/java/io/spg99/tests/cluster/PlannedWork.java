@@ -1,0 +1,170 @@
+package io.spg99.tests.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.testing.rules.Rounds;
+import io.spg99.tests.ledger.Ledger;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+
+/**
+ * Restarts and freezes machines under a ledger on four databases. The clients use the Gateways of the other machines.
+ * The limits of their pauses are checked only with {@code -Plong}, where the nodes have the default failure detector.
+ */
+final class PlannedWork {
+
+    private static final List<String> DATABASES = List.of("north", "east", "south", "west");
+    private static final Duration RESTART_PAUSE = Duration.ofMillis(1500);
+    private static final Duration FREEZE = Duration.ofSeconds(10);
+    private static final Duration FREEZE_PAUSE = Duration.ofSeconds(5);
+    private static final Pattern SYSTEM_START = Pattern.compile("the system database starts after generation (\\d+)");
+
+    /** What a client is told whose transaction was on a lost writer. */
+    private static final Set<String> WRITER_LOST = Set.of("57P01", "08007");
+
+    private final ThreeMachines cluster;
+    private final List<Ledger> ledgers = new ArrayList<>();
+
+    PlannedWork(ThreeMachines cluster) {
+        this.cluster = cluster;
+    }
+
+    void restartEachMachine() throws Exception {
+        List<Duration> pauses = new ArrayList<>();
+        for (int machine : ThreeMachines.ALL) {
+            try {
+                startLedgers(machine);
+                cluster.stop(machine);
+                awaitProgress();
+                assertFalse(writers(machine).contains(machine));
+                cluster.start(machine);
+                cluster.awaitAllReady();
+                awaitProgress();
+                pauses.add(longestPause("restart of db" + machine));
+                verifyLedgers(Set.of());
+            } finally {
+                closeLedgers();
+            }
+        }
+        requireAtMost(RESTART_PAUSE, pauses);
+    }
+
+    /** The first machine to freeze has the system database. */
+    void freezeMachines() throws Exception {
+        List<Duration> pauses = new ArrayList<>();
+        int first = systemDatabasesMachine();
+        for (int round = 0; round < Rounds.of(1, ThreeMachines.ALL.size()); round++) {
+            int machine = (first - 1 + round) % ThreeMachines.ALL.size() + 1;
+            try {
+                startLedgers(machine);
+                cluster.freeze(machine);
+                Instant thaw = Instant.now().plus(FREEZE);
+                try {
+                    awaitProgress();
+                    Awaitility.await()
+                            .atMost(FREEZE.multipliedBy(2))
+                            .until(() -> Instant.now().isAfter(thaw));
+                } finally {
+                    cluster.thaw(machine);
+                }
+                cluster.awaitWords(machine, "The cluster has removed this node");
+                cluster.awaitAllReady();
+                awaitProgress();
+                pauses.add(longestPause("freeze of db" + machine));
+                verifyLedgers(WRITER_LOST);
+            } finally {
+                closeLedgers();
+            }
+        }
+        requireAtMost(FREEZE_PAUSE, pauses);
+    }
+
+    private void startLedgers(int avoided) throws Exception {
+        List<Integer> gateways = others(avoided);
+        for (String database : DATABASES) {
+            if (cluster.api(1)
+                            .get("/v2/tenants/" + ThreeMachines.TENANT + "/dbs/" + database)
+                            .status()
+                    == 404) {
+                cluster.createDatabase(database);
+            }
+            Ledger ledger = cluster.ledger(database, gateways.get(ledgers.size() % gateways.size()));
+            ledgers.add(ledger);
+            ledger.createTable();
+            ledger.start(2);
+        }
+        awaitProgress();
+        ledgers.forEach(Ledger::takeLongestGap);
+        System.out.println("before db" + avoided + " goes, the writers are on the machines " + writers(avoided));
+    }
+
+    private static List<Integer> others(int machine) {
+        return ThreeMachines.ALL.stream().filter(other -> other != machine).toList();
+    }
+
+    private List<Integer> writers(int avoided) {
+        return DATABASES.stream()
+                .map(database -> cluster.writersMachine(others(avoided).getFirst(), database))
+                .toList();
+    }
+
+    private void awaitProgress() throws InterruptedException {
+        for (Ledger ledger : ledgers) {
+            ledger.awaitProgress(20);
+        }
+    }
+
+    private Duration longestPause(String cause) {
+        List<Duration> pauses = ledgers.stream().map(Ledger::takeLongestGap).toList();
+        System.out.println("longest pauses in ms, " + cause + ": "
+                + pauses.stream().map(Duration::toMillis).toList());
+        return Collections.max(pauses);
+    }
+
+    private static void requireAtMost(Duration limit, List<Duration> pauses) {
+        if (Rounds.all()) {
+            assertTrue(Collections.max(pauses).compareTo(limit) <= 0, pauses::toString);
+        }
+    }
+
+    private void verifyLedgers(Set<String> allowedErrors) throws InterruptedException, SQLException {
+        for (Ledger ledger : ledgers) {
+            ledger.stop();
+            Map<String, Integer> unexpected = new TreeMap<>(ledger.failures());
+            unexpected.keySet().removeAll(allowedErrors);
+            assertEquals(Map.of(), unexpected);
+            ledger.verify();
+            ledger.dropTable();
+        }
+    }
+
+    private void closeLedgers() {
+        ledgers.forEach(Ledger::close);
+        ledgers.clear();
+    }
+
+    /** The API does not show the system database, but the node that started it last has the highest generation. */
+    private int systemDatabasesMachine() throws IOException {
+        TreeMap<Integer, Integer> starts = new TreeMap<>();
+        for (int machine : ThreeMachines.ALL) {
+            SYSTEM_START
+                    .matcher(Files.readString(cluster.data(machine).resolve("logs/spg99.log")))
+                    .results()
+                    .forEach(start -> starts.put(Integer.parseInt(start.group(1)), machine));
+        }
+        return starts.lastEntry().getValue();
+    }
+}

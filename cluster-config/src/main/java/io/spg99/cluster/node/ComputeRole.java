@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
+import io.spg99.lifecycle.database.DatabaseWarmUp;
 import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
@@ -69,6 +70,7 @@ final class ComputeRole {
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
     private final DatabaseMoves moves;
+    private final CompletableFuture<Void> open = new CompletableFuture<>();
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
@@ -119,8 +121,20 @@ final class ComputeRole {
                         .with(history(systemTimeline.recovery())),
                 moves.states());
         moves.start(databases);
-        drain.control(moves);
+        // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
+        CompletionStage<?> warm = node.settings().member().seeds().isEmpty()
+                ? CompletableFuture.completedStage(true)
+                : DatabaseWarmUp.run(node.system(), services, node.resources().blocking());
+        warm.thenRun(() -> {
+            drain.control(moves);
+            open.complete(null);
+        });
         return databases;
+    }
+
+    /** Completes when databases can move to this node, unless it is drained. */
+    CompletableFuture<Void> open() {
+        return open;
     }
 
     private HistoryServices history(int recovery) {

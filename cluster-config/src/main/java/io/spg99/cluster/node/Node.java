@@ -248,6 +248,7 @@ public final class Node {
         if (settings.has(Role.CONTROL)) {
             control.start(catalog, databases, gate, metering.usage());
         }
+        compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));
     }
 
     private void onLostCompute() {

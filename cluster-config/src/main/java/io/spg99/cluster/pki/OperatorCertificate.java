@@ -18,8 +18,6 @@ public final class OperatorCertificate {
     public static final String CERTIFICATE = "spg99.tls.certificate";
     public static final String KEY = "spg99.tls.key";
 
-    private static final Logger LOG = LoggerFactory.getLogger(OperatorCertificate.class);
-
     /** A long chain has a hundredth of this. */
     private static final int MAX_FILE_BYTES = 1 << 20;
 
@@ -70,18 +68,18 @@ public final class OperatorCertificate {
             if (!now.equals(contents)) {
                 pair = parse(now);
                 contents = now;
-                LOG.info("loaded a new certificate: file={}", certificate);
+                log().info("loaded a new certificate: file={}", certificate);
             }
             problem = "";
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage());
             if (!message.equals(problem)) {
                 problem = message;
-                LOG.warn(
-                        "keeping the current certificate, because {}: certificate={} key={}",
-                        message,
-                        certificate,
-                        key);
+                log().warn(
+                                "keeping the current certificate, because {}: certificate={} key={}",
+                                message,
+                                certificate,
+                                key);
             }
         }
         return pair;
@@ -106,5 +104,10 @@ public final class OperatorCertificate {
             }
             return new String(bytes, StandardCharsets.UTF_8);
         }
+    }
+
+    /** Not a constant: the settings are checked with this class before the log's directory is known. */
+    private static Logger log() {
+        return LoggerFactory.getLogger(OperatorCertificate.class);
     }
 }

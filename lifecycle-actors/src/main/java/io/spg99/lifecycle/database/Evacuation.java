@@ -56,7 +56,7 @@ public final class Evacuation {
     /** The generations that this node's host runs have changed. */
     public record Hosting(Set<HostedRun> runs) implements Message {}
 
-    private record Listed(Optional<Map<String, Set<String>>> shards) implements Message {}
+    private record Listed(Optional<Listing> listing) implements Message {}
 
     private record Answered(Movable movable) implements Message {}
 
@@ -65,11 +65,25 @@ public final class Evacuation {
         PATIENCE
     }
 
+    /**
+     * The shards of this node.
+     *
+     * @param actors the databases of each shard whose actors are in memory
+     * @param silent the shards that did not answer, as one does that is moving
+     */
+    public record Listing(Map<String, Set<String>> actors, Set<String> silent) {
+
+        static final Listing EMPTY = new Listing(Map.of(), Set.of());
+
+        int size() {
+            return actors.size() + silent.size();
+        }
+    }
+
     /** Port: the Database actors of the cluster. */
     public interface Shards {
 
-        /** Returns the shards of this node, each with the databases whose actors are in memory. */
-        CompletionStage<Map<String, Set<String>>> local();
+        CompletionStage<Listing> local();
 
         void tell(String databaseId, Move move);
     }
@@ -87,7 +101,7 @@ public final class Evacuation {
     private boolean urgent;
     private boolean listing;
     private Set<HostedRun> hosted = Set.of();
-    private Map<String, Set<String>> shards = Map.of();
+    private Listing shards = Listing.EMPTY;
 
     /** The shards whose actors were asked in this round. */
     private List<String> asked = List.of();
@@ -134,7 +148,7 @@ public final class Evacuation {
             case Mode next -> onMode(next);
             case AwaitEnd await -> onAwaitEnd(await.replyTo());
             case Hosting hosting -> hosted = hosting.runs();
-            case Listed listed -> onListed(listed.shards());
+            case Listed listed -> onListed(listed.listing());
             case Answered answer -> answered.add(answer.movable());
             case Timer timer -> onTimer(timer);
         }
@@ -183,7 +197,7 @@ public final class Evacuation {
         }
     }
 
-    private void onListed(Optional<Map<String, Set<String>>> local) {
+    private void onListed(Optional<Listing> local) {
         listing = false;
         timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
         boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();
@@ -197,20 +211,20 @@ public final class Evacuation {
         } else if (local.isPresent() && mode instanceof Draining) {
             drain();
         } else if (local.isPresent() && surplus() > 0) {
-            List<String> all = new ArrayList<>(shards.keySet());
+            List<String> all = new ArrayList<>(shards.actors().keySet());
             Collections.shuffle(all);
             ask(all.stream().limit(EXAMINED).toList(), MoveKind.ACTOR_IF_ASLEEP);
         }
     }
 
     private void drain() {
-        ask(List.copyOf(shards.keySet()), MoveKind.ACTOR);
-        shards.values().forEach(departed::addAll);
+        ask(List.copyOf(shards.actors().keySet()), MoveKind.ACTOR);
+        shards.actors().values().forEach(departed::addAll);
         for (HostedRun run : hosted) {
             databases.tell(run.databaseId(), new Move(MoveKind.GENERATION, run.generation(), urgent, answers));
         }
         boolean hostsNothing = hosted.stream().allMatch(run -> isMovable(run.databaseId(), run.generation()));
-        if (hostsNothing && (shards.isEmpty() ? !isPromoting() : ignored >= IGNORED_ROUNDS)) {
+        if (hostsNothing && (shards.size() == 0 ? !isPromoting() : ignored >= IGNORED_ROUNDS)) {
             tellWaiting();
         }
     }
@@ -244,7 +258,7 @@ public final class Evacuation {
     }
 
     private Set<String> actorsOf(String shard) {
-        return shards.getOrDefault(shard, Set.of());
+        return shards.actors().getOrDefault(shard, Set.of());
     }
 
     private boolean isMovable(String databaseId, int generation) {

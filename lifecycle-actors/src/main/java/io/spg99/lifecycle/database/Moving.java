@@ -31,6 +31,10 @@ final class Moving {
     }
 
     void onMove(Existing database, Move move) {
+        if (move.kind() != MoveKind.GENERATION
+                && move.replyTo().path().address().hasGlobalScope()) {
+            return; // The request has followed this actor to its new node.
+        }
         boolean movesWriter = switch (move.kind()) {
             case ACTOR_IF_ASLEEP -> false;
             case ACTOR -> true;

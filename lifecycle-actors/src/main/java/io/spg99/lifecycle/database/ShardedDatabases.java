@@ -10,9 +10,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -36,7 +34,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** Role of the nodes on which Database actors run. */
     public static final String ROLE = "compute";
 
-    private static final Duration LIST_LIMIT = Duration.ofMillis(500);
+    private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
     private final ClusterSharding sharding;
     private final Scheduler scheduler;
@@ -73,22 +71,18 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         return databases;
     }
 
-    /** Fails if a shard does not answer, because the list would be incomplete. */
     @Override
-    public CompletionStage<Map<String, Set<String>>> local() {
+    public CompletionStage<Evacuation.Listing> local() {
         return AskPattern.<ClusterShardingQuery, ShardRegion.CurrentShardRegionState>ask(
                         sharding.shardState(),
                         replyTo -> new GetShardRegionState(Database.KEY, replyTo),
                         LIST_LIMIT,
                         scheduler)
-                .thenApply(region -> {
-                    if (!region.getFailed().isEmpty()) {
-                        throw new IllegalStateException("shards did not answer: " + region.getFailed());
-                    }
-                    return region.getShards().stream()
-                            .collect(Collectors.toMap(
-                                    ShardRegion.ShardState::shardId, ShardRegion.ShardState::getEntityIds));
-                });
+                .thenApply(region -> new Evacuation.Listing(
+                        region.getShards().stream()
+                                .collect(Collectors.toMap(
+                                        ShardRegion.ShardState::shardId, ShardRegion.ShardState::getEntityIds)),
+                        region.getFailed()));
     }
 
     @Override

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  *
  * @param ca the Gateway's certificate authority, if it is on this machine
  * @param serverName the TLS server name that selects the certificate from that authority; empty if any name does
+ * @param gateways present if the forms list all Gateways in place of {@code host} and {@code port}
  */
 record Dsn(
         String uri,
@@ -25,17 +26,23 @@ record Dsn(
         String password,
         String database,
         Optional<Path> ca,
-        String serverName) {
+        String serverName,
+        Optional<GatewayList> gateways) {
 
     static Command command() {
         return Command.of(
                         "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
                 .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
-                .examples("acme/shop", "acme/shop --as jdbc");
+                .option("--all-gateways", "List every Gateway, with timeouts that skip one that has failed.")
+                .examples("acme/shop", "acme/shop --as jdbc", "acme/shop --all-gateways");
     }
 
     /** @throws Failure if there is no such database */
     static Dsn of(Call call) {
+        return of(call, Optional.empty());
+    }
+
+    private static Dsn of(Call call, Optional<GatewayList> gateways) {
         DatabaseName name = call.database();
         // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
         boolean branch = !call.api().get(name.path()).get("parent").isNull();
@@ -48,19 +55,27 @@ record Dsn(
             throw Failure.failed("the server gave no usable connection string for " + name);
         }
         return new Dsn(
-                uri,
+                gateways.map(all -> "postgres://%s@%s%s?%s&%s"
+                                .formatted(
+                                        parts.getRawUserInfo(),
+                                        all.authority(),
+                                        parts.getRawPath(),
+                                        parts.getRawQuery(),
+                                        GatewayList.LIBPQ))
+                        .orElse(uri),
                 parts.getHost(),
                 parts.getPort() < 0 ? 5432 : parts.getPort(),
                 login[0],
                 login[1],
                 name.database(),
                 call.api().server().ca(),
-                credentials.get("platform_server_name").text());
+                credentials.get("platform_server_name").text(),
+                gateways);
     }
 
     private static void print(Call call) {
-        Dsn dsn = of(call);
         String form = call.value("--as").orElse("uri");
+        Dsn dsn = call.has("--all-gateways") ? withAllGateways(call, form) : of(call);
         String text = dsn.as(form, call.database());
         call.output()
                 .text(
@@ -76,12 +91,32 @@ record Dsn(
                                 .with("text", text));
     }
 
+    private static Dsn withAllGateways(Call call, String form) {
+        if (form.equals("node")) {
+            throw Failure.wrongCall("node-postgres cannot connect to a list of hosts: leave out --all-gateways,"
+                    + " and put the Gateways behind one name");
+        }
+        Json credentials = call.api().get(call.database().path() + "/credentials");
+        Dsn dsn = of(call, Optional.of(GatewayList.of(credentials)));
+        if (!dsn.serverName.isEmpty()) {
+            call.caller()
+                    .say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
+                            + " of these hosts.");
+        }
+        return dsn;
+    }
+
     private String as(String form, DatabaseName name) {
         return switch (form) {
             case "env" -> environment().map(pair -> pair + "\n").collect(Collectors.joining());
             case "jdbc" ->
-                "jdbc:postgresql://%s:%d/%s?user=%s&password=%s&sslmode=require"
-                        .formatted(host, port, database, user, password);
+                "jdbc:postgresql://%s/%s?user=%s&password=%s&sslmode=require%s"
+                        .formatted(
+                                gateways.map(GatewayList::authority).orElse(host + ":" + port),
+                                database,
+                                user,
+                                password,
+                                gateways.isPresent() ? "&" + GatewayList.JDBC : "");
             case "node" -> node();
             case "python" -> """
                     import psycopg
@@ -107,14 +142,21 @@ record Dsn(
                     	var one int
                     	fmt.Println(connection.QueryRow(context.Background(), "SELECT 1").Scan(&one), one)
                     }
-                    """.formatted(uri);
+                    """.formatted(uri.replace(GatewayList.LIBPQ, GatewayList.PGX));
             case "pgpass" ->
-                Stream.of(host, "" + port, database, user, password)
-                        .map(part -> part.replace("\\", "\\\\").replace(":", "\\:"))
-                        .collect(Collectors.joining(":"));
+                gateways.map(all -> all.addresses().stream()
+                                .map(address -> pgpass(GatewayList.host(address), GatewayList.port(address)))
+                                .collect(Collectors.joining("\n")))
+                        .orElseGet(() -> pgpass(host, "" + port));
             case "k8s-secret" -> secret(name);
             default -> uri;
         };
+    }
+
+    private String pgpass(String gatewayHost, String gatewayPort) {
+        return Stream.of(gatewayHost, gatewayPort, database, user, password)
+                .map(part -> part.replace("\\", "\\\\").replace(":", "\\:"))
+                .collect(Collectors.joining(":"));
     }
 
     /** Unlike libpq, node-postgres verifies the certificate with sslmode=require, unless uselibpqcompat is set. */
@@ -150,13 +192,9 @@ record Dsn(
 
     /** The environment variables that libpq, and so every PostgreSQL client program, reads. */
     private Stream<String> variables() {
-        return Stream.of(
-                "PGHOST=" + host,
-                "PGPORT=" + port,
-                "PGUSER=" + user,
-                "PGPASSWORD=" + password,
-                "PGDATABASE=" + database,
-                "PGSSLMODE=require");
+        return Stream.concat(
+                gateways.map(GatewayList::variables).orElseGet(() -> Stream.of("PGHOST=" + host, "PGPORT=" + port)),
+                Stream.of("PGUSER=" + user, "PGPASSWORD=" + password, "PGDATABASE=" + database, "PGSSLMODE=require"));
     }
 
     private Stream<String> environment() {

@@ -22,11 +22,13 @@ final class CredentialRoutes {
     private final Catalog catalog;
     private final ApiSettings settings;
     private final Supplier<String> gatewayAddress;
+    private final ClusterNodes nodes;
 
     CredentialRoutes(ApiServices services, ApiSettings settings) {
         this.settings = settings;
         this.catalog = services.catalog();
         this.gatewayAddress = services.gatewayAddress();
+        this.nodes = services.nodes();
     }
 
     List<Route> routes() {
@@ -47,7 +49,10 @@ final class CredentialRoutes {
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         return DatabaseRoutes.findRow(catalog, request)
                 .thenCompose(row -> fields(row.spec()))
-                .thenApply(json -> Responses.json(StatusCodes.OK, json));
+                .thenApply(json -> {
+                    json.put("gateways", nodes.gateways());
+                    return Responses.json(StatusCodes.OK, json);
+                });
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {

@@ -1,0 +1,108 @@
+package io.spg99.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.client.FakePlatform.Outcome;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The commands that know the machines of a cluster: {@code nodes}, and {@code dsn --all-gateways}. */
+class NodeCommandsTest {
+
+    private FakePlatform platform;
+
+    @BeforeEach
+    void start() throws IOException {
+        platform = new FakePlatform();
+    }
+
+    @AfterEach
+    void stop() {
+        platform.close();
+    }
+
+    private void list(String state, boolean drained, int databases) {
+        Json node = Json.object()
+                .with("name", "db3")
+                .with("address", "db3.internal:17355")
+                .with(
+                        "roles",
+                        Json.list(Stream.of("compute", "control", "safekeeper")
+                                .map(Json::of)
+                                .toList()))
+                .with("state", state)
+                .with("drained", drained)
+                .with("databases", databases);
+        Json items = Json.object().with("items", Json.list(List.of(node)));
+        platform.answers.put("/v2/nodes", new Api.Answer(200, items.line()));
+        platform.answers.put("/v2/nodes/db3", new Api.Answer(200, node.line()));
+        platform.answers.put("/v2/nodes/db3/drain", new Api.Answer(202, node.line()));
+    }
+
+    @Test
+    void aDrainEndsWhenTheNodeIsDrained() {
+        list("up", false, 2);
+        platform.afterChange = () -> list("drained", true, 0);
+        Outcome outcome = platform.run("nodes", "drain", "db3");
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        assertEquals("db3 is drained.\n", outcome.err());
+        assertEquals(List.of("POST /v2/nodes/db3/drain"), platform.changes);
+    }
+
+    @Test
+    void aDrainShowsWhatIsLeftUntilItsTimeLimit() {
+        list("draining", true, 2);
+        Outcome outcome = platform.run("nodes", "drain", "db3", "--timeout", "1s");
+        assertEquals(5, outcome.exitCode(), outcome.toString());
+        assertTrue(outcome.err().startsWith("db3 is draining: 2 databases left.\nspg99: db3 is still"), outcome.err());
+    }
+
+    @Test
+    void aRemovalNeedsAStoppedNodeAndConfirmation_andSaysWhatIsLeftToDo() {
+        list("up", false, 0);
+        assertTrue(platform.run("nodes", "remove", "db3", "--yes").err().contains("db3 is up: stop it first"));
+        assertTrue(platform.run("nodes", "remove", "db4", "--yes").err().contains("the nodes are db3"));
+        list("down", false, 0);
+        assertEquals(Failure.WRONG_CALL, platform.run("nodes", "remove", "db3").exitCode());
+        assertEquals(List.of(), platform.changes);
+
+        String said = platform.run("nodes", "remove", "db3", "--yes").err();
+        assertEquals(List.of("DELETE /v2/nodes/db3"), platform.changes);
+        for (String step : List.of("db3.internal:17355 from cluster.seeds", "master key", "safekeeper.id")) {
+            assertTrue(said.contains(step), said);
+        }
+    }
+
+    private Outcome dsn(String form) {
+        return platform.run("dsn", "acme/shop", "--all-gateways", "--as", form);
+    }
+
+    @Test
+    void eachFormOfADsnListsAllGatewaysWithTheParametersOfItsDriver() {
+        platform.add("acme", "shop");
+        String path = "/v2/tenants/acme/dbs/shop/credentials";
+        platform.answers.put(path, new Api.Answer(200, "{}"));
+        assertTrue(dsn("uri").err().contains("lists no Gateways"));
+
+        platform.answers.put(path, new Api.Answer(200, "{\"gateways\": [\"db1:6432\", \"[fd00::2]:7432\"]}"));
+        String uri = "postgres://tnt_a:geheim@db1:6432,[fd00::2]:7432/shop?sslmode=require&connect_timeout=5";
+        assertTrue(dsn("uri").out().startsWith(uri + "&keepalives_idle="));
+        assertTrue(dsn("python").out().contains(uri + "&keepalives_idle="));
+        assertTrue(dsn("k8s-secret").out().contains(uri + "&keepalives_idle="));
+        assertTrue(dsn("go").out().contains(uri + '"'));
+        assertTrue(dsn("jdbc")
+                .out()
+                .startsWith("jdbc:postgresql://db1:6432,[fd00::2]:7432/shop?user=tnt_a&password=geheim"
+                        + "&sslmode=require&connectTimeout="));
+        assertTrue(dsn("env").out().startsWith("PGHOST=db1,fd00::2\nPGPORT=6432,7432\nPGCONNECT_TIMEOUT=5\n"));
+        assertEquals(
+                "db1:6432:shop:tnt_a:geheim\nfd00\\:\\:2:7432:shop:tnt_a:geheim\n",
+                dsn("pgpass").out());
+        assertEquals(Failure.WRONG_CALL, dsn("node").exitCode());
+    }
+}

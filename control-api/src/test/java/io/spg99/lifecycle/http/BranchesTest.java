@@ -108,6 +108,25 @@ class BranchesTest {
     }
 
     @Test
+    void allowedAddressesAreCheckedStoredAndInherited() {
+        String path = dbs + "/app";
+        String ranges = "[\"10.0.0.0/8\",\"fd00::/8\"]";
+        assertEquals("[]", allowedAddresses(API.get(path)));
+        assertEquals(ranges, allowedAddresses(send("PATCH", path, "{'allowed_addresses':" + ranges + "}")));
+        assertRefused(400, "allowed_addresses", send("PATCH", path, "{'allowed_addresses':['10.0.0.0/33']}"));
+        expect(200, send("PATCH", path, "{'idle_timeout':'1m'}"));
+        assertEquals(ranges, allowedAddresses(API.get(path)));
+
+        expect(201, branch("preview", "{'database':'app'}"));
+        assertEquals("[]", allowedAddresses(send("PATCH", path, "{'allowed_addresses':[]}")));
+        assertEquals(ranges, allowedAddresses(API.get(dbs + "/preview")));
+    }
+
+    private static String allowedAddresses(Answer answer) {
+        return expect(200, answer).json().path("allowed_addresses").toString();
+    }
+
+    @Test
     void aBranchHasItsOwnDsnAndTheDefaultsOfANewDatabaseExceptThePoolMode() {
         Answer made = expect(
                 201,

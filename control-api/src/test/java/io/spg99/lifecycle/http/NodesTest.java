@@ -132,12 +132,42 @@ class NodesTest {
     }
 
     @Test
-    void onlyAGlobalKeyMakesTokens() {
+    void onlyAGlobalKeyManagesNodes() {
         TestApi.Answer key = API.post(
                 "/v2/keys",
                 "{\"name\":\"all\",\"permissions\":[\"can_create_tenant\",\"can_create_db\",\"can_scale\",\"can_delete\"]}");
         TestApi.Answer answer = API.with(key.text("secret")).post("/v2/nodes/tokens", "{}");
         assertEquals(403, answer.status(), answer.body());
+        assertEquals(
+                403,
+                API.with(key.text("secret")).post("/v2/nodes/db1/drain", "").status());
+        assertEquals(403, API.with(key.text("secret")).delete("/v2/nodes/db1").status());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"POST, /drain, DRAIN, 202", "POST, /undrain, UNDRAIN, 202", "DELETE, '', REMOVE, 200"})
+    void aChangeIsAnsweredWithTheNodeOrTheReason(String method, String path, String change, int status) {
+        TestApi.Answer done = API.send(method, "/v2/nodes/db1" + path, "");
+        assertEquals(status, done.status(), done.body());
+        assertEquals("db1", done.text("name"));
+        TestApi.Answer refused = API.send(method, "/v2/nodes/in%20use" + path, "");
+        assertEquals(409, refused.status(), refused.body());
+        assertEquals("cannot " + change, refused.text("message"));
+        assertEquals(404, API.send(method, "/v2/nodes/db9" + path, "").status());
+    }
+
+    @Test
+    void aTenantsKeyGetsTheGatewaysButNotTheNodes() {
+        API.post("/v2/tenants", "{\"name\":\"acme\"}");
+        API.post("/v2/tenants/acme/dbs", "{\"name\":\"shop\"}");
+        TestApi.Answer key = API.post(
+                "/v2/keys",
+                "{\"name\":\"app\",\"scope\":\"tenant\",\"tenant\":\"acme\",\"permissions\":[\"can_create_db\"]}");
+        TestApi tenant = API.with(key.text("secret"));
+        TestApi.Answer credentials = tenant.get("/v2/tenants/acme/dbs/shop/credentials");
+        assertEquals(
+                "[\"db1.internal:6432\"]", credentials.json().path("gateways").toString(), credentials.body());
+        assertEquals(403, tenant.get("/v2/nodes").status());
     }
 
     @ParameterizedTest

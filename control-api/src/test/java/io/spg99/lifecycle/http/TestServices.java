@@ -55,7 +55,7 @@ final class TestServices {
                     () -> "localhost:6432",
                     "-----BEGIN CERTIFICATE-----\n",
                     new FakeAdmission(),
-                    () -> List.of(NODE));
+                    new FakeNodes());
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

@@ -1,0 +1,29 @@
+package io.spg99.lifecycle.http;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** One node, which accepts every change. A node "in use" refuses them. */
+final class FakeNodes implements ClusterNodes {
+
+    @Override
+    public List<ClusterNode> all() {
+        return List.of(TestServices.NODE);
+    }
+
+    @Override
+    public List<String> gateways() {
+        return List.of("db1.internal:6432");
+    }
+
+    @Override
+    public CompletionStage<Outcome> change(String name, Change change) {
+        return CompletableFuture.completedStage(
+                switch (name) {
+                    case "db1" -> new Changed(TestServices.NODE);
+                    case "in use" -> new Refused("cannot " + change);
+                    default -> new NoSuchNode();
+                });
+    }
+}

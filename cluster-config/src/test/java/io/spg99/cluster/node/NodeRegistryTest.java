@@ -80,7 +80,7 @@ class NodeRegistryTest {
                 Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, List.of(seeds), ConfigFactory.parseString(PATIENT));
         ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Path data = Files.createDirectories(directory.resolve(name));
-        Drain drain = new Drain();
+        Drain drain = new Drain(system.settings().config());
         NodeList nodes = new NodeList(system, name, 0, Optional.of(new NodeRecordsFile(data)), drain, blocking);
         ClusterBootstrap.follow(system, settings, data.resolve("controls"), nodes::removedAddresses, blocking);
         started.add(new Running(system, nodes, drain));

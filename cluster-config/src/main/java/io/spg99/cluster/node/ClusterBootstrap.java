@@ -184,8 +184,8 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
         Set<String> here = controls(cluster.state().getMembers());
         // A control node that is currently unavailable stays in the list.
         Set<String> controls = new TreeSet<>(known);
-        controls.removeAll(removed.get());
         controls.addAll(here);
+        controls.removeAll(removed.get());
         if (controls.equals(known)) {
             askThoseElsewhere(here);
         } else {

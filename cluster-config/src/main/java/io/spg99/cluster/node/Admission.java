@@ -6,12 +6,14 @@ import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.http.NodeAdmission;
 import io.spg99.storage.tls.FollowedFiles;
+import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.security.PublicKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -34,6 +36,7 @@ final class Admission implements NodeAdmission {
     private final MasterKeyFiles masterKey;
     private final int recovery;
     private final Supplier<List<String>> urls;
+    private final Optional<Revocations> revocations;
     private final Executor blocking;
     private final FollowedFiles<String> cas;
 
@@ -43,12 +46,14 @@ final class Admission implements NodeAdmission {
             MasterKeyFiles masterKey,
             int recovery,
             Supplier<List<String>> urls,
+            Optional<Revocations> revocations,
             Executor blocking) {
         this.authority = authority;
         this.secrets = secrets;
         this.masterKey = masterKey;
         this.recovery = recovery;
         this.urls = urls;
+        this.revocations = revocations;
         this.blocking = blocking;
         this.cas = new FollowedFiles<>(
                 List.of(authority.caCertificate()), replacing -> Files.readString(authority.caCertificate()));
@@ -80,7 +85,17 @@ final class Admission implements NodeAdmission {
 
     @Override
     public CompletionStage<Papers> admit(Applicant applicant) {
-        return CompletableFuture.supplyAsync(() -> papers(applicant), blocking);
+        return CompletableFuture.supplyAsync(() -> papers(applicant), blocking)
+                .thenCompose(papers -> record(applicant, papers).thenApply(done -> papers));
+    }
+
+    /** The previous release sends no name. Such a node reports its certificates when it is upgraded. */
+    private CompletionStage<?> record(Applicant applicant, Papers papers) {
+        Optional<String> name =
+                SigningRequest.node(Objects.requireNonNull(applicant.requests().get(TlsIdentity.MEMBER)));
+        return name.isPresent() && revocations.isPresent()
+                ? revocations.get().joined(name.get(), papers.certificates())
+                : CompletableFuture.completedStage(papers);
     }
 
     private Papers papers(Applicant applicant) {

@@ -52,7 +52,11 @@ final class RotateCommands {
     private static void masterKey(Call call) {
         String old = call.api().get(PATH).get("master_key").get("fingerprint").text();
         Json done = complete(call, PATH + "/master-key", Json.object().with("replaces", old));
-        call.output().text("The master key is now %s.".formatted(shortened(done.get("master_key").get("fingerprint"))), done);
+        call.output()
+                .text(
+                        "The master key is now %s."
+                                .formatted(shortened(done.get("master_key").get("fingerprint"))),
+                        done);
         call.caller().say(SAVE_KEYS);
     }
 

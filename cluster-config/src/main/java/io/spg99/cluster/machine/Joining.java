@@ -16,6 +16,7 @@ import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.lifecycle.http.JoinToken;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Map;

@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -121,7 +122,9 @@ class RotationPartTest {
                 "5m",
                 new NodeSettings.Secrets(key.key(), "", key.platform()));
         NodeContext node = new NodeContext(settings, pki, system, null);
-        pki.authority().ifPresent(ca -> node.spawn(CertificateIssuer.create(ca), "certificate-issuer"));
+        Revocations revocations =
+                new Revocations(system, name, pki(name), RoleIdentities.names(Set.of(role)), ForkJoinPool.commonPool());
+        pki.authority().ifPresent(ca -> node.spawn(CertificateIssuer.create(ca, revocations), "certificate-issuer"));
         return node;
     }
 

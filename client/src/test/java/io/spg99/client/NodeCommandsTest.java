@@ -40,7 +40,8 @@ class NodeCommandsTest {
                 .with("databases", databases);
         Json items = Json.object().with("items", Json.list(List.of(node)));
         platform.answers.put("/v2/nodes", new Api.Answer(200, items.line()));
-        platform.answers.put("/v2/nodes/db3", new Api.Answer(200, node.line()));
+        Json removed = node.with("warnings", Json.list(List.of(Json.of("Replace the master key."))));
+        platform.answers.put("/v2/nodes/db3", new Api.Answer(200, removed.line()));
         platform.answers.put("/v2/nodes/db3/drain", new Api.Answer(202, node.line()));
     }
 

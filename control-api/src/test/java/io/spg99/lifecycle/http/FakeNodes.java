@@ -21,7 +21,8 @@ final class FakeNodes implements ClusterNodes {
     public CompletionStage<Outcome> change(String name, Change change) {
         return CompletableFuture.completedStage(
                 switch (name) {
-                    case "db1" -> new Changed(TestServices.NODE);
+                    case "db1" ->
+                        new Changed(TestServices.NODE, change == Change.REMOVE ? List.of("Rotate the CA.") : List.of());
                     case "in use" -> new Refused("cannot " + change);
                     default -> new NoSuchNode();
                 });

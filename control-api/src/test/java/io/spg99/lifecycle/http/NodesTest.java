@@ -150,6 +150,7 @@ class NodesTest {
         TestApi.Answer done = API.send(method, "/v2/nodes/db1" + path, "");
         assertEquals(status, done.status(), done.body());
         assertEquals("db1", done.text("name"));
+        assertEquals(change.equals("REMOVE"), done.body().contains("Rotate the CA."), done.body());
         TestApi.Answer refused = API.send(method, "/v2/nodes/in%20use" + path, "");
         assertEquals(409, refused.status(), refused.body());
         assertEquals("cannot " + change, refused.text("message"));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -26,7 +27,13 @@ class PlacementTest {
     private final TestProbe<GenerationEvent> owner = kit.createTestProbe();
     private final TestProbe<GenerationSpec> here = kit.createTestProbe();
     private final List<TestProbe<GenerationHost.Begin>> others = new ArrayList<>();
-    private final Placement placement = new Placement(this::beginHere);
+    private final AtomicBoolean openHere = new AtomicBoolean(true);
+    private final Placement placement = new Placement(this::beginHere, new PeerNodes() {
+        @Override
+        public boolean takesGenerationsHere() {
+            return openHere.get();
+        }
+    });
 
     @AfterEach
     void stop() {
@@ -175,5 +182,22 @@ class PlacementTest {
         awaitNodes(0);
         candidate("db", 3, 2);
         expectHere(3);
+    }
+
+    @Test
+    void givenAClosedNode_whenGenerationsBegin_thenAllAreOnTheOpenOne() {
+        nodes(1);
+        openHere.set(false);
+        start("db", 2);
+        expectAt(others.getFirst(), 2);
+        candidate("db", 3, 2);
+        expectAt(others.getFirst(), 3);
+    }
+
+    @Test
+    void givenOnlyAClosedNode_whenADatabaseWakes_thenItIsHere() {
+        openHere.set(false);
+        start("db", 2);
+        expectHere(2);
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +44,7 @@ class HandoffTest {
             WalHistory.of(1, Samples.BASE.start()).append(2, Samples.BASE.end());
 
     private final World world = new World(KIT);
+    private final TestProbe<Database.Movable> node = KIT.createTestProbe();
 
     @BeforeEach
     void aWriterAndItsLineage() {
@@ -370,5 +372,117 @@ class HandoffTest {
                         .anyMatch(event -> event instanceof DatabaseEvent.ProfileChosen chosen
                                 && chosen.profile() == Profile.L2
                                 && chosen.reason().contains("clients wait for server connections")));
+    }
+
+    // ---- moves to another node ----------------------------------------------------------------------------------
+
+    private void askToMove(MoveKind kind, boolean urgent) {
+        world.database.tell(new Database.Move(kind, kind == MoveKind.GENERATION ? 2 : 0, urgent, node.getRef()));
+    }
+
+    /** The node learns that the actor may move only when the candidate is ready, and no client waits until then. */
+    private PoolsCommand.Freeze prepareAndLeave() {
+        askToMove(MoveKind.ACTOR, false);
+        prepare(3);
+        node.expectNoMessage(Duration.ZERO);
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.empty()));
+        askToMove(MoveKind.ACTOR, false);
+        node.expectMessage(new Database.Movable(world.id, 0));
+        world.pools.expectNoMessage(Duration.ZERO);
+        world.database.tell(Database.Leave.INSTANCE);
+        return world.expectPools(PoolsCommand.Freeze.class);
+    }
+
+    private void stopAndStartAgain() {
+        node.expectTerminated(world.database);
+        world.quorum.expectNoMessage(Duration.ZERO);
+        world.restart();
+    }
+
+    @Test
+    void givenAMovingActor_whenItsWriterHasStopped_thenTheNextActorPromotesTheCandidate() {
+        world.keepsCandidates.set(true);
+        drained(prepareAndLeave());
+        world.say(new GenerationEvent.HandedOver(2));
+        stopAndStartAgain();
+        await("the candidate is adopted").until(() -> world.started.size() == 3);
+        takeOver(3);
+        assertEquals(3, world.expectPools(PoolsCommand.WriterReady.class).generation());
+        world.expectWritten(DatabaseEvent.HandoffCompleted.class);
+        assertTrue(world.written().stream().noneMatch(DatabaseEvent.GenerationEnded.class::isInstance));
+    }
+
+    @Test
+    void givenAMovingActor_whenTheCandidateIsGoneAfterwards_thenTheNextActorStartsAGenerationAfterIt() {
+        drained(prepareAndLeave());
+        world.say(new GenerationEvent.HandedOver(2));
+        stopAndStartAgain();
+        world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        world.wake(4);
+    }
+
+    @Test
+    void givenAMovingActor_whenTransactionsDoNotFinish_thenTheWriterShutsDownCleanlyAndTheActorLeaves() {
+        prepareAndLeave();
+        world.expectWritten(DatabaseEvent.DrainStarted.class);
+        world.timePasses(Stopping.LEAVE_DRAIN);
+        assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
+        world.ended(2, "stopped");
+        node.expectTerminated(world.database);
+        assertTrue(world.written().getLast() instanceof DatabaseEvent.WriterStopping);
+    }
+
+    @Test
+    void givenAMovingActor_whenTheCandidateFailsDuringTheFreeze_thenTheWriterIsStoppedAndTheActorLeaves() {
+        prepareAndLeave();
+        world.ended(3, "no room");
+        world.expectPools(PoolsCommand.Resume.class);
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
+        world.ended(2, "stopped");
+        node.expectTerminated(world.database);
+    }
+
+    @Test
+    void givenAMove_whenTheNodeStopsAsking_thenTheCandidateIsEndedAndTheWriterStays() {
+        askToMove(MoveKind.ACTOR, false);
+        prepare(3);
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.empty()));
+        askToMove(MoveKind.ACTOR, false);
+        node.receiveMessage();
+        world.timePasses(Duration.ofSeconds(4));
+        followed(3);
+        assertEquals(GenerationCommand.Kill.INSTANCE, world.generation.receiveMessage());
+        world.expectPools(PoolsCommand.Resume.class);
+        assertEquals(2, world.describe(1, END).generation());
+    }
+
+    @Test
+    void givenAWriterOnADrainedNode_whenALongTransactionRuns_thenOnlyAnUrgentRequestMovesIt() {
+        askToMove(MoveKind.GENERATION, false);
+        prepare(3);
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.of(Duration.ofSeconds(12))));
+        world.expectPools(PoolsCommand.Resume.class);
+        askToMove(MoveKind.GENERATION, true);
+        world.timePasses(Duration.ofSeconds(1));
+        followed(3);
+        assertEquals(GenerationCommand.PrepareHandOver.INSTANCE, world.generation.receiveMessage());
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.of(Duration.ofSeconds(13))));
+        world.expectPools(PoolsCommand.Freeze.class);
+        world.timePasses(Stopping.LEAVE_DRAIN);
+        assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
+        world.ended(2, "stopped");
+        takeOver(3);
+        world.expectWritten(DatabaseEvent.HandoffCompleted.class);
+        node.expectNoMessage(Duration.ZERO);
+        askToMove(MoveKind.GENERATION, true);
+        node.expectMessage(new Database.Movable(world.id, 2));
+    }
+
+    @Test
+    void givenReady_whenOnlySleepingDatabasesAreToMove_thenNothingHappens() {
+        askToMove(MoveKind.ACTOR_IF_ASLEEP, false);
+        assertEquals(ScaleState.STEADY.name(), world.describe(1, END).scaleState());
+        node.expectNoMessage(Duration.ZERO);
     }
 }

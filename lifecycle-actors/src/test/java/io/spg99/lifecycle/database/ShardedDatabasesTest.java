@@ -6,14 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
-import com.typesafe.config.ConfigFactory;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.autoscale.AutoscalerSettings;
-import io.spg99.lifecycle.metrics.FakeMeterStore;
-import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.History;
@@ -28,12 +23,9 @@ import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
-import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
-import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -43,12 +35,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.SerializationTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
-import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
-import org.apache.pekko.persistence.testkit.PersistenceTestKitSnapshotPlugin;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -56,19 +44,7 @@ import org.junit.jupiter.api.Test;
 /** A cluster of one node with real sharding: messages find their way, and all of them survive serialization. */
 class ShardedDatabasesTest {
 
-    private static final ActorTestKit KIT = ActorTestKit.create(
-            "sharded",
-            ConfigFactory.parseString("""
-                    pekko.actor.provider = cluster
-                    pekko.remote.artery.canonical.hostname = 127.0.0.1
-                    pekko.remote.artery.canonical.port = 0
-                    pekko.cluster.roles = [compute]
-                    pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
-                    pekko.coordinated-shutdown.exit-jvm = off
-                    """)
-                    .withFallback(PersistenceTestKitPlugin.getInstance().config())
-                    .withFallback(PersistenceTestKitSnapshotPlugin.config())
-                    .withFallback(ConfigFactory.load()));
+    private static final ActorTestKit KIT = ShardingKit.node();
 
     @BeforeAll
     static void join() {
@@ -81,15 +57,6 @@ class ShardedDatabasesTest {
         KIT.shutdownTestKit();
     }
 
-    private static Behavior<QuorumCommand> quorum() {
-        return Behaviors.receiveMessage(message -> {
-            if (message instanceof QuorumCommand.Create create) {
-                create.replyTo().tell(new QuorumReply.Created());
-            }
-            return Behaviors.same();
-        });
-    }
-
     private static <T> T get(CompletionStage<T> stage) {
         return stage.toCompletableFuture().join();
     }
@@ -98,28 +65,7 @@ class ShardedDatabasesTest {
     void givenAClusterOfOne_whenADatabaseIsCreatedAndAsked_thenItsActorAnswers() {
         TestProbe<PoolsCommand> pools = KIT.createTestProbe();
         TestProbe<LeaseEvent> gateway = KIT.createTestProbe();
-        ShardedDatabases databases = ShardedDatabases.host(
-                KIT.system(),
-                new DatabaseServices(
-                        base -> quorum(),
-                        (spec, owner) -> Behaviors.empty(),
-                        owner -> Behaviors.receiveMessage(message -> {
-                            pools.getRef().tell(message);
-                            return Behaviors.same();
-                        }),
-                        new World.Store(),
-                        timeline -> Optional.empty(),
-                        new World.Catalog(),
-                        new ColdStarts(new SimpleMeterRegistry()),
-                        new HandoffMetrics(new SimpleMeterRegistry()),
-                        new MeterBook(new FakeMeterStore(), Clock.systemUTC()),
-                        profile -> io.spg99.compute.generation.Profile.L1,
-                        false,
-                        "node-1",
-                        DatabaseTimings.from(KIT.system().settings().config()),
-                        HandoffTimings.from(KIT.system().settings().config()),
-                        AutoscalerSettings.from(KIT.system().settings().config()),
-                        new MutableClock()));
+        ShardedDatabases databases = ShardedDatabases.host(KIT.system(), ShardingKit.services(KIT, pools.getRef()));
         DatabaseReply created = get(databases.create(Samples.spec("sharded1")));
         assertEquals(
                 "stopped",

@@ -45,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
@@ -109,6 +110,9 @@ final class World {
     /** The commands about the maintenance of a stop, and about the end of any maintenance. */
     final TestProbe<GenerationCommand> maintenance;
 
+    /** Whether a candidate outlives its actor, as one does on another node. */
+    final AtomicBoolean keepsCandidates = new AtomicBoolean();
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -160,7 +164,16 @@ final class World {
                 AutoscalerSettings.from(CONFIG),
                 clock,
                 history,
-                Relocation.NONE);
+                new Relocation() {
+                    @Override
+                    public Optional<Behavior<GenerationCommand>> adopt(
+                            String databaseId, int number, ActorRef<GenerationEvent> adopter) {
+                        return started.stream()
+                                .filter(spec -> keepsCandidates.get() && spec.generation() == number)
+                                .findAny()
+                                .map(spec -> generation(spec, adopter));
+                    }
+                });
         this.database = kit.spawn(Database.create(id, shard.getRef(), services));
     }
 

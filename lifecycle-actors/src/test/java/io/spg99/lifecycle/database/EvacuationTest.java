@@ -1,0 +1,106 @@
+package io.spg99.lifecycle.database;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.spg99.compute.generation.GenerationHost;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Two nodes with real sharding, whose databases have no writer. */
+class EvacuationTest {
+
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    private final TestNode first = new TestNode("first");
+    private final TestNode second = new TestNode("second");
+
+    private static final class TestNode {
+        final ActorTestKit kit = ShardingKit.node();
+        final NodeStates states = new NodeStates();
+        final ShardedDatabases databases = ShardedDatabases.host(
+                kit.system(), ShardingKit.services(kit, kit.system().ignoreRef()), states);
+        final ActorRef<Evacuation.Message> evacuation;
+
+        TestNode(String name) {
+            ActorRef<GenerationHost.Request> host =
+                    kit.<GenerationHost.Request>createTestProbe().getRef();
+            evacuation = kit.spawn(Evacuation.create(name, host, databases, states));
+            evacuation.tell(Evacuation.Intake.OPEN);
+        }
+
+        void join(TestNode seed) {
+            Cluster.get(kit.system())
+                    .manager()
+                    .tell(Join.create(
+                            Cluster.get(seed.kit.system()).selfMember().address()));
+        }
+
+        int shards() {
+            return databases.local().toCompletableFuture().join().size();
+        }
+
+        void drain() {
+            TestProbe<Done> done = kit.createTestProbe();
+            evacuation.tell(new Evacuation.Draining(Duration.ofHours(1)));
+            evacuation.tell(new Evacuation.AwaitEnd(done.getRef()));
+            done.receiveMessage();
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        second.kit.shutdownTestKit();
+        first.kit.shutdownTestKit();
+    }
+
+    /** Each of these IDs has a shard of its own. */
+    private void use(int from, int to) {
+        IntStream.range(from, to)
+                .forEach(number -> await().atMost(LIMIT)
+                        .ignoreExceptions()
+                        .until(() -> first.databases
+                                        .describe("db" + number)
+                                        .toCompletableFuture()
+                                        .join()
+                                instanceof DatabaseReply.NotFound));
+    }
+
+    private void awaitShards(int onFirst, int onSecond) {
+        await().atMost(LIMIT)
+                .untilAsserted(
+                        () -> assertEquals(List.of(onFirst, onSecond), List.of(first.shards(), second.shards())));
+    }
+
+    @Test
+    void shardsSpreadToANewNode_leaveADrainedOne_andStayOnTheLastOne() {
+        first.join(first);
+        use(0, 4);
+        second.join(first);
+        awaitShards(2, 2);
+
+        first.drain();
+        awaitShards(0, 4);
+        assertFalse(first.states.takesGenerationsHere());
+        use(4, 6);
+        awaitShards(0, 6);
+
+        await().atMost(LIMIT).until(() -> second.states.openPeers().isEmpty());
+        second.drain();
+        assertEquals(6, second.shards());
+
+        second.evacuation.tell(Evacuation.Intake.OPEN);
+        first.evacuation.tell(Evacuation.Intake.OPEN);
+        awaitShards(3, 3);
+    }
+}

@@ -1,0 +1,77 @@
+package io.spg99.lifecycle.database;
+
+import com.typesafe.config.ConfigFactory;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.autoscale.AutoscalerSettings;
+import io.spg99.lifecycle.metrics.FakeMeterStore;
+import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumReply;
+import java.time.Clock;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitSnapshotPlugin;
+
+/** Compute nodes with real sharding, whose Database actors have fakes around them. */
+final class ShardingKit {
+
+    private ShardingKit() {}
+
+    static ActorTestKit node() {
+        return ActorTestKit.create(
+                "sharded",
+                ConfigFactory.parseString("""
+                    pekko.actor.provider = cluster
+                    pekko.remote.artery.canonical.hostname = 127.0.0.1
+                    pekko.remote.artery.canonical.port = 0
+                    pekko.cluster.roles = [compute]
+                    pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
+                    pekko.cluster.gossip-interval = 100ms
+                    pekko.cluster.leader-actions-interval = 100ms
+                    pekko.cluster.typed.receptionist.distributed-data.gossip-interval = 100ms
+                    pekko.cluster.sharding.rebalance-interval = 100ms
+                    pekko.cluster.sharding.retry-interval = 200ms
+                    pekko.coordinated-shutdown.exit-jvm = off
+                    """)
+                        .withFallback(PersistenceTestKitPlugin.getInstance().config())
+                        .withFallback(PersistenceTestKitSnapshotPlugin.config())
+                        .withFallback(ConfigFactory.load()));
+    }
+
+    static DatabaseServices services(ActorTestKit kit, ActorRef<PoolsCommand> pools) {
+        return new DatabaseServices(
+                base -> quorum(),
+                (spec, owner) -> Behaviors.empty(),
+                owner -> Behaviors.receiveMessage(message -> {
+                    pools.tell(message);
+                    return Behaviors.same();
+                }),
+                new World.Store(),
+                timeline -> Optional.empty(),
+                new World.Catalog(),
+                new ColdStarts(new SimpleMeterRegistry()),
+                new HandoffMetrics(new SimpleMeterRegistry()),
+                new MeterBook(new FakeMeterStore(), Clock.systemUTC()),
+                profile -> io.spg99.compute.generation.Profile.L1,
+                false,
+                "node-1",
+                DatabaseTimings.from(kit.system().settings().config()),
+                HandoffTimings.from(kit.system().settings().config()),
+                AutoscalerSettings.from(kit.system().settings().config()),
+                new MutableClock());
+    }
+
+    private static Behavior<QuorumCommand> quorum() {
+        return Behaviors.receiveMessage(message -> {
+            if (message instanceof QuorumCommand.Create create) {
+                create.replyTo().tell(new QuorumReply.Created());
+            }
+            return Behaviors.same();
+        });
+    }
+}

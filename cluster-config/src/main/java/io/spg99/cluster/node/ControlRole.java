@@ -14,7 +14,6 @@ import io.spg99.lifecycle.http.ApiSettings;
 import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.metrics.Meter;
-import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +45,7 @@ final class ControlRole {
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
     private final NodeHealth health;
+    private final Optional<Revocations> revocations;
     private final NodeList nodes;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
@@ -60,11 +60,12 @@ final class ControlRole {
     /** Null until {@link #start}. */
     private @Nullable Catalog catalog;
 
-    ControlRole(NodeContext node, NodeHealth health, NodeList nodes) {
+    ControlRole(NodeContext node, NodeHealth health, NodeList nodes, Optional<Revocations> revocations) {
         this.node = node;
         this.settings = node.settings();
         this.system = node.system();
         this.health = health;
+        this.revocations = revocations;
         this.nodes = nodes;
     }
 
@@ -188,7 +189,7 @@ final class ControlRole {
         TlsIdentity generated = node.pki().gatewayServer(settings.externalHosts());
         Optional<OperatorCertificate> operators = OperatorCertificate.of(node.config());
         if (operators.isEmpty()) {
-            return IdentitySocketFactory.context(generated);
+            return new ApiCertificates(generated).context();
         }
         ApiCertificates certificates =
                 new ApiCertificates(generated, operators.get().refresh());
@@ -208,6 +209,7 @@ final class ControlRole {
                 settings.secrets(),
                 settings.member().recovery(),
                 this::apiUrls,
+                revocations,
                 node.resources().blocking());
     }
 

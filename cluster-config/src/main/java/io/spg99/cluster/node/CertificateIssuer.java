@@ -51,7 +51,8 @@ final class CertificateIssuer {
                         .ifPresentOrElse(
                                 member -> issue(authority, revocations, SeenMember.nameOf(member), request),
                                 () -> LOG.warn(
-                                        "certificates refused because the node's roles do not need them: node={} names={}",
+                                        "certificates refused because the node's roles do not need them:"
+ + " node={} names={}",
                                         node,
                                         request.requests().keySet()));
                 return Behaviors.same();

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContext;
 
-/** Renews the certificates of a running node that has the CA's key. {@link CertificateRenewal} does it on the others. */
+/** Renews the certificates of a running node that has the CA's key. Other nodes use {@link CertificateRenewal}. */
 final class OwnRenewal {
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);

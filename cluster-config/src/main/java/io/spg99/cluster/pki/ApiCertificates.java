@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the API's certificate for each handshake. A client that names the platform's CA in the TLS extension
- * {@code certificate_authorities} gets the generated certificate. Every other client gets the operator's, if there is one.
+ * {@code certificate_authorities} gets the generated certificate. Other clients get the operator's, if there is one.
  */
 public final class ApiCertificates extends X509ExtendedKeyManager {
 

@@ -130,7 +130,7 @@ class RevocationTest {
     }
 
     private void connectToPageService(String server, String client) throws IOException {
-        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             blocking.submit(() -> {
                 PageConnection.connect(HOST, listener.getLocalPort(), member(client), LIMIT)
                         .in()

@@ -66,6 +66,14 @@ public final class FollowedFiles<T> {
 
     private T read() throws IOException {
         reading.lock();
+        try {
+            return readAlone();
+        } finally {
+            reading.unlock();
+        }
+    }
+
+    private T readAlone() throws IOException {
         Loaded<T> known = loaded;
         // Taken before the files are read, so that a change in between is noticed by the next call.
         List<Optional<Stamp>> stamps = stamps();
@@ -82,8 +90,6 @@ public final class FollowedFiles<T> {
             }
             warnIfLasting(stamps, e);
             return known.value();
-        } finally {
-            reading.unlock();
         }
     }
 

@@ -14,9 +14,10 @@ import org.postgresql.PGProperty;
 import org.postgresql.ssl.WrappedFactory;
 
 /**
- * TLS for PgJDBC with one {@link SSLContext} per identity instead of one per connection: the files are read when they change, and a
- * server that gives session tickets (a Safekeeper) is spared the certificates the next time. The server's certificate has
- * to come from the identity's CA; its host name is not looked at, as with {@code sslmode=verify-ca}.
+ * TLS for PgJDBC with one {@link SSLContext} per identity instead of one per connection: the files are read only when
+ * they change, and a server that gives session tickets (a Safekeeper) is spared the certificates the next time. The
+ * server's certificate has to come from one of the identity's CAs; its host name is not looked at, as with
+ * {@code sslmode=verify-ca}.
  */
 public final class IdentitySocketFactory extends WrappedFactory {
 

@@ -126,7 +126,7 @@ class WalServerTest {
 
     /** Whether a new connection is let in. It resumes the identity's earlier TLS session if it can. */
     private boolean isServed(TlsIdentity client) throws IOException {
-        try (Socket plain = new Socket("127.0.0.1", server.port())) {
+        try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             Socket tls = IdentitySocketFactory.secure(plain, client);
             byte[] parameters =
                     ("user\0" + wal.base().timeline() + "\0replication\0true\0\0").getBytes(StandardCharsets.US_ASCII);

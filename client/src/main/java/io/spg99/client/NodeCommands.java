@@ -106,16 +106,14 @@ final class NodeCommands {
         }
         call.confirm("Remove node %s from %s? Its certificates stop working."
                 .formatted(name, call.api().server().url()));
-        call.output().one(call.api().call("DELETE", path(call), Json.NULL));
-        call.caller().say(name + " was removed.");
+        Json removed = call.api().call("DELETE", path(call), Json.NULL);
+        call.output().text(name + " was removed.", removed);
+        removed.get("warnings").items().forEach(warning -> call.caller().say(warning.text()));
         List<String> roles = node.get("roles").items().stream().map(Json::text).toList();
         if (roles.contains("control")) {
             call.caller()
                     .say("Unless a new node takes its address, delete %s from cluster.seeds on all machines."
                             .formatted(node.get("address").text()));
-            call.caller()
-                    .say("Its disk has the CA's key, the master key and the bootstrap API key. Unless that disk was"
-                            + " erased, replace them: see 'spg99 rotate --help' and 'spg99 key --help'.");
         }
         if (roles.contains("safekeeper")) {
             call.caller()

@@ -40,7 +40,7 @@ class NodeCommandsTest {
                 .with("databases", databases);
         Json items = Json.object().with("items", Json.list(List.of(node)));
         platform.answers.put("/v2/nodes", new Api.Answer(200, items.line()));
-        platform.answers.put("/v2/nodes/db3", new Api.Answer(200, node.line()));
+        platform.answers.put("/v2/nodes/db3", new Api.Answer(200, "{\"warnings\": [\"It has the master key.\"]}"));
         platform.answers.put("/v2/nodes/db3/drain", new Api.Answer(202, node.line()));
     }
 

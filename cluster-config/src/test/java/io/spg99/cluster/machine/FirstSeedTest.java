@@ -29,7 +29,7 @@ class FirstSeedTest {
 
     @Test
     void anEmptyFirstSeedCreatesAPlatformOnlyIfNoOtherSeedListens() throws IOException {
-        InetAddress loopback = InetAddress.getByName("127.0.0.1");
+        InetAddress loopback = InetAddress.getLoopbackAddress();
         try (Socket notListening = new Socket();
                 ServerSocket listening = new ServerSocket(0, 1, loopback)) {
             notListening.bind(new InetSocketAddress(loopback, 0));

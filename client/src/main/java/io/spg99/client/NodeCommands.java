@@ -107,9 +107,7 @@ final class NodeCommands {
         call.confirm("Remove node %s from %s? Its certificates stop working."
                 .formatted(name, call.api().server().url()));
         Json removed = call.api().call("DELETE", path(call), Json.NULL);
-        // The warnings are too long for a table.
-        call.output().one(call.output().isTable() ? node : removed);
-        call.caller().say(name + " was removed.");
+        call.output().text(name + " was removed.", removed);
         removed.get("warnings").items().forEach(warning -> call.caller().say(warning.text()));
         List<String> roles = node.get("roles").items().stream().map(Json::text).toList();
         if (roles.contains("control")) {

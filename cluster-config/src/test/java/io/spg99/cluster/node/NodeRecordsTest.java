@@ -131,11 +131,12 @@ class NodeRecordsTest {
     void twoCopiesAreEqualAfterOneExchange() {
         Random random = Seed.random();
         NodeRecords[] copies = {BOTH, BOTH, BOTH};
+        List<Stage> stages = List.of(Stage.JOINING, Stage.UP, Stage.LEAVING, Stage.DOWN);
         for (int step = 0; step < 2000; step++) {
             int i = random.nextInt(copies.length);
-            long now = step + random.nextInt(50);
+            long now = (long) step + random.nextInt(50);
             int uid = random.nextInt(6);
-            SeenMember member = member("db" + uid % 2, uid, Stage.values()[random.nextInt(4)]);
+            SeenMember member = member("db" + uid % 2, uid, stages.get(random.nextInt(stages.size())));
             NodeRecords one = copies[i];
             NodeRecords other = copies[random.nextInt(copies.length)];
             NodeRecords merged = one.merge(other);

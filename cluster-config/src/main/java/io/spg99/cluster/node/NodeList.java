@@ -57,7 +57,9 @@ final class NodeList implements ClusterNodes {
         drain.set(Drain.Reason.OPERATOR, stored.drained(name));
         this.table = new NodeTable(stored, List.of(), Map.of(), false);
         NodeRegistry.Ports ports = new NodeRegistry.Ports(
-                drain,
+                drained -> drain.set(Drain.Reason.OPERATOR, drained),
+                drain::databases,
+                () -> drain.reasons().isEmpty(),
                 records -> Blocking.run(blocking, () -> {
                     if (file.isPresent()) {
                         file.get().write(records);

@@ -14,8 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -70,11 +72,16 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     private record Waiting(ActorRef<Outcome> replyTo, ClusterNode node) {}
 
     /**
-     * @param store   writes this node's copy, off the actor
-     * @param publish is given the table after each change
+     * @param drain     begins or ends the drain of this node
+     * @param databases how many are awake on this node
+     * @param accepting whether this node takes new databases
+     * @param store     writes this node's copy, off the actor
+     * @param publish   is given the table after each change
      */
     record Ports(
-            Drain drain,
+            Consumer<Boolean> drain,
+            IntSupplier databases,
+            BooleanSupplier accepting,
             Function<NodeRecords, CompletionStage<?>> store,
             Consumer<NodeTable> publish,
             InstantSource clock) {}
@@ -231,7 +238,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         records = next;
         if (drainChanges) {
             getContext().getLog().info(drained ? "this node is drained" : "this node is no longer drained");
-            ports.drain().set(Drain.Reason.OPERATOR, drained);
+            ports.drain().accept(drained);
             report();
         }
         store();
@@ -275,13 +282,13 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     }
 
     private void report() {
-        int databases = ports.drain().databases();
+        int databases = ports.databases().getAsInt();
         Load last = loads.get(self.uid());
         long drainedSince = 0;
         if (records.drained(self.name()) && databases == 0) {
             drainedSince = last == null || last.drainedSince() == 0 ? now() : last.drainedSince();
         }
-        Load load = new Load(databases, ports.drain().reasons().isEmpty(), drainedSince);
+        Load load = new Load(databases, ports.accepting().getAsBoolean(), drainedSince);
         loads.put(self.uid(), load);
         Report report =
                 new Report(self.uid(), load, records.digest(), getContext().getSelf());

@@ -1,7 +1,6 @@
 package io.spg99.cluster.rotation;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
 /**
@@ -10,16 +9,16 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
-    @Type(value = Step.Report.class, name = "report"),
-    @Type(value = Step.CreateMasterKey.class, name = "create-master-key"),
-    @Type(value = Step.SendMasterKey.class, name = "send-master-key"),
-    @Type(value = Step.TakeMasterKey.class, name = "take-master-key"),
-    @Type(value = Step.DropMasterKey.class, name = "drop-master-key"),
-    @Type(value = Step.CreateCa.class, name = "create-ca"),
-    @Type(value = Step.SendCa.class, name = "send-ca"),
-    @Type(value = Step.TakeCa.class, name = "take-ca"),
-    @Type(value = Step.SwitchCa.class, name = "switch-ca"),
-    @Type(value = Step.DropCa.class, name = "drop-ca")
+    @JsonSubTypes.Type(value = Step.Report.class, name = "report"),
+    @JsonSubTypes.Type(value = Step.CreateMasterKey.class, name = "create-master-key"),
+    @JsonSubTypes.Type(value = Step.SendMasterKey.class, name = "send-master-key"),
+    @JsonSubTypes.Type(value = Step.TakeMasterKey.class, name = "take-master-key"),
+    @JsonSubTypes.Type(value = Step.DropMasterKey.class, name = "drop-master-key"),
+    @JsonSubTypes.Type(value = Step.CreateCa.class, name = "create-ca"),
+    @JsonSubTypes.Type(value = Step.SendCa.class, name = "send-ca"),
+    @JsonSubTypes.Type(value = Step.TakeCa.class, name = "take-ca"),
+    @JsonSubTypes.Type(value = Step.SwitchCa.class, name = "switch-ca"),
+    @JsonSubTypes.Type(value = Step.DropCa.class, name = "drop-ca")
 })
 sealed interface Step {
 

@@ -96,6 +96,7 @@ class RotationPartTest {
         return new IssuedIdentities(pki(name));
     }
 
+    @SuppressWarnings("NullAway") // a rotation uses none of the node's resources
     private NodeContext start(String name, Role role, Identities pki, StoredMasterKey key) throws IOException {
         MemberSettings member = new MemberSettings(
                 Set.of(role),
@@ -151,7 +152,7 @@ class RotationPartTest {
             IssuedIdentities issued = (IssuedIdentities) join("gw", Role.GATEWAY, ca, key);
             RotationPart.start(start("gw", Role.GATEWAY, issued, key), issued);
             String refusal = assertThrows(RuntimeException.class, () -> get(rotation.rotateMasterKey(Optional.empty())))
-                    .getMessage();
+                    .toString();
             assertTrue(refusal.contains("db2 is still starting, or runs an earlier release"), refusal);
             RotationPart.startControl(db2, two, () -> listed);
 

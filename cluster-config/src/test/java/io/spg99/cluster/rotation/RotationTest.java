@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -59,8 +60,8 @@ class RotationTest {
         nodes.after = (node, step) -> assertWorks();
         coordinator = new Coordinator(
                 nodes,
-                (old, next) -> CompletableFuture.completedStage(sealedWith = next),
-                next -> CompletableFuture.completedStage(recordedCa = next),
+                (old, next) -> { sealedWith = next; return CompletableFuture.completedStage(next); },
+                next -> { recordedCa = next; return CompletableFuture.completedStage(next); },
                 Runnable::run);
     }
 
@@ -79,7 +80,7 @@ class RotationTest {
     private static String refusal(CompletionStage<Status> stage) {
         Throwable cause =
                 assertThrows(CompletionException.class, () -> get(stage)).getCause();
-        return assertInstanceOf(KeyRotation.Refused.class, cause).getMessage();
+        return assertInstanceOf(KeyRotation.Refused.class, cause).toString();
     }
 
     private void failAt(String name, Class<? extends Step> kind) {
@@ -161,7 +162,7 @@ class RotationTest {
         assertEquals(begun, get(coordinator.rotateCa(CaStep.BEGIN)));
         assertTrue(refusal(coordinator.rotateCa(CaStep.FINISH)).contains("rotate ca switch"));
         String both = Files.readString(nodes.pki("gw").resolve(PlatformPki.CA));
-        String next = begun.ca().newFingerprint();
+        String next = Objects.requireNonNull(begun.ca().newFingerprint());
         assertEquals(next, Pem.fingerprint(Pem.find(both, next).orElseThrow()));
         nodes.join("db0", true);
 
@@ -191,7 +192,7 @@ class RotationTest {
     void givenOnlyARemovedNodeHadTheNewCasKey_thenTheRotationStartsAgain() throws IOException {
         failAt("db2", Step.TakeCa.class);
         String lost = get(coordinator.rotateCa(CaStep.BEGIN)).ca().newFingerprint();
-        assertEquals(2, nodes.states().get("gw").cas().size());
+        assertEquals(2, nodes.state("gw").cas().size());
         nodes.remove("db1");
         nodes.before = (node, step) -> {};
 
@@ -220,7 +221,7 @@ class RotationTest {
         };
         for (int round = 0; round < Rounds.of(1, 8); round++) {
             String oldKey = sealedWith;
-            String oldCa = nodes.states().get("gw").cas().getFirst();
+            String oldCa = nodes.state("gw").cas().getFirst();
             List<Supplier<CompletionStage<Status>>> commands = List.of(
                     () -> coordinator.rotateCa(CaStep.BEGIN),
                     () -> coordinator.rotateMasterKey(Optional.of(oldKey)),
@@ -240,7 +241,7 @@ class RotationTest {
             }
             assertNotEquals(oldKey, sealedWith);
             assertNotEquals(oldCa, recordedCa);
-            assertEquals(List.of(sealedWith), nodes.states().get("db2").masterKeys());
+            assertEquals(List.of(sealedWith), nodes.state("db2").masterKeys());
             assertAllHaveOnly(recordedCa);
         }
     }
@@ -255,11 +256,11 @@ class RotationTest {
     void aMemberWithoutTheOldKeysCanNeitherGetNorPlantNewOnes() throws IOException {
         TestNodes other = new TestNodes(root.resolve("other"), "x");
         KeyState foreign =
-                other.apply("x", new Step.CreateCa(other.states().get("x").cas().getFirst()));
+                other.apply("x", new Step.CreateCa(other.state("x").cas().getFirst()));
         CaFiles.Offer offer = new CaFiles(other.pki("x")).offer(foreign.cas().getLast());
         nodes.apply("db1", new Step.CreateMasterKey(sealedWith));
         var before = nodes.states();
-        String ca = before.get("gw").cas().getFirst();
+        String ca = nodes.state("gw").cas().getFirst();
 
         assertThrows(IOException.class, () -> nodes.apply("db1", new Step.SendMasterKey("gw")));
         assertThrows(IOException.class, () -> nodes.apply("db1", new Step.SendMasterKey("stranger")));

@@ -13,6 +13,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -114,7 +115,7 @@ final class TestNodes implements Peers {
 
     /** Applies a step that no observer sees. */
     KeyState apply(String node, Step step) throws IOException {
-        KeyState state = nodes.get(node).holder().apply(step);
+        KeyState state = Objects.requireNonNull(nodes.get(node)).holder().apply(step);
         reported.put(node, state);
         return state;
     }
@@ -124,10 +125,14 @@ final class TestNodes implements Peers {
         return reported.values();
     }
 
+    KeyState state(String node) throws IOException {
+        return apply(node, new Step.Report());
+    }
+
     SortedMap<String, KeyState> states() throws IOException {
         SortedMap<String, KeyState> states = new TreeMap<>();
         for (String name : nodes.keySet()) {
-            states.put(name, apply(name, new Step.Report()));
+            states.put(name, state(name));
         }
         return states;
     }

@@ -41,7 +41,8 @@ record SealedColumn(String table, String column, List<String> primaryKey, Functi
         String marks = String.join(", ", Collections.nCopies(primaryKey.size(), "?"));
         try (Statement settings = connection.createStatement();
                 PreparedStatement select = connection.prepareStatement(
-                        "SELECT %1$s, %2$s FROM %3$s WHERE (%1$s) > (%4$s) AND %2$s IS NOT NULL ORDER BY %1$s LIMIT %5$d"
+                        ("SELECT %1$s, %2$s FROM %3$s WHERE (%1$s) > (%4$s) AND %2$s IS NOT NULL"
+                                        + " ORDER BY %1$s LIMIT %5$d")
                                 .formatted(key, column, table, marks, BATCH));
                 // A value that has changed meanwhile was sealed with the new key.
                 PreparedStatement update =

@@ -1,0 +1,181 @@
+# Prometheus alert rules for SPG99. The name of a scrape job must begin with "spg99", as in prometheus.yml.
+# Each runbook_url is relative to the manual. Put the address at which you publish the manual before it.
+groups:
+  # Health waits before it reports a problem, so these alerts have no "for". Every control node reports each problem.
+  - name: spg99-health
+    rules:
+      - alert: Spg99NodeDown
+        expr: max by (job, node) (spg99_health_problems{kind="member"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Node {{ $labels.node }} is down
+          description: The control nodes cannot reach this node, or it has stopped.
+          runbook_url: operations/alerts.md#spg99nodedown
+      - alert: Spg99SafekeeperDown
+        expr: max by (job, node) (spg99_health_problems{kind="safekeeper"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The Safekeeper on {{ $labels.node }} is down
+          description: New commits have only two copies. If a second Safekeeper fails, all commits wait.
+          runbook_url: operations/alerts.md#spg99safekeeperdown
+      - alert: Spg99PageserverDown
+        expr: max by (job, node) (spg99_health_problems{kind="pageserver"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The Pageserver on {{ $labels.node }} is down
+          description: Without any Pageserver, no snapshots are made and no WAL is archived.
+          runbook_url: operations/alerts.md#spg99pageserverdown
+      - alert: Spg99ObjectStorageFailing
+        expr: max by (job, node) (spg99_health_problems{kind="object_storage"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Object storage fails on {{ $labels.node }}
+          description: Wakes, snapshots and reads of blocks that are not cached fail or wait.
+          runbook_url: operations/alerts.md#spg99objectstoragefailing
+      - alert: Spg99DiskNearlyFull
+        expr: max by (job, node) (spg99_health_problems{kind="disk"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A disk of {{ $labels.node }} is nearly full
+          description: A full disk stops the Safekeeper and the databases of this node.
+          runbook_url: operations/alerts.md#spg99disknearlyfull
+      - alert: Spg99CertificateExpiring
+        expr: max by (job, node) (spg99_health_problems{kind="certificate"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A certificate of {{ $labels.node }} expires soon
+          description: Connections that check this certificate fail once it has expired.
+          runbook_url: operations/alerts.md#spg99certificateexpiring
+
+  - name: spg99-nodes
+    rules:
+      - alert: Spg99NoTargets
+        expr: absent(up{job=~"spg99.*"})
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus has no SPG99 node to scrape
+          description: No job whose name begins with spg99 has a target, so no other alert can fire.
+          runbook_url: operations/alerts.md#spg99notargets
+      - alert: Spg99TargetDown
+        expr: up{job=~"spg99.*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}
+          description: The node is down, or Prometheus cannot reach its status port.
+          runbook_url: operations/alerts.md#spg99targetdown
+      - alert: Spg99NodeNotReady
+        expr: spg99_node_ready == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: The process runs, but it has not been ready for 5 minutes.
+          runbook_url: operations/alerts.md#spg99nodenotready
+      - alert: Spg99HeapNearlyFull
+        expr: >-
+          sum by (job, instance) (jvm_gc_live_data_size_bytes{job=~"spg99.*"})
+          / sum by (job, instance) (jvm_gc_max_data_size_bytes{job=~"spg99.*"} > 0) > 0.9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Java heap of {{ $labels.instance }} is nearly full
+          description: Live objects fill {{ $value | humanizePercentage }} of the old generation.
+          runbook_url: operations/alerts.md#spg99heapnearlyfull
+      - alert: Spg99FileDescriptorsNearlyExhausted
+        expr: process_files_open_files{job=~"spg99.*"} / process_files_max_files > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is running out of file descriptors"
+          description: The process uses {{ $value | humanizePercentage }} of its limit.
+          runbook_url: operations/alerts.md#spg99filedescriptorsnearlyexhausted
+
+  - name: spg99-storage
+    rules:
+      - alert: Spg99NoQuorum
+        expr: spg99_safekeepers_reachable < 2
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} reaches fewer than two Safekeepers"
+          description: The databases of this node can neither commit nor wake.
+          runbook_url: operations/alerts.md#spg99noquorum
+      - alert: Spg99SafekeeperLagging
+        expr: max by (job, safekeeper) (spg99_safekeeper_lag_bytes) > 64 * 1024 * 1024
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Safekeeper {{ $labels.safekeeper }} is behind the other two
+          description: It lacks {{ $value | humanize1024 }}B of the WAL of one database.
+          runbook_url: operations/alerts.md#spg99safekeeperlagging
+      - alert: Spg99SafekeeperLacksDatabases
+        expr: max by (job, safekeeper) (spg99_safekeeper_lacking_databases) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Safekeeper {{ $labels.safekeeper }} lacks databases
+          description: The newest WAL of {{ $value }} databases has only two copies.
+          runbook_url: operations/alerts.md#spg99safekeeperlacksdatabases
+      - alert: Spg99SnapshotsLagging
+        expr: spg99_snapshot_lag_bytes > 512 * 1024 * 1024
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Snapshots are behind on {{ $labels.instance }}
+          description: One database has {{ $value | humanize1024 }}B of WAL after its newest snapshot.
+          runbook_url: operations/alerts.md#spg99snapshotslagging
+      - alert: Spg99ArchiveLagging
+        expr: spg99_archive_lag_seconds > 60
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The WAL archive is behind on {{ $labels.instance }}
+          description: A commit has waited {{ $value | humanizeDuration }} for its copy in object storage.
+          runbook_url: operations/alerts.md#spg99archivelagging
+
+  - name: spg99-clients
+    rules:
+      - alert: Spg99CommitsSlow
+        expr: histogram_quantile(0.9, sum by (job, instance, le) (rate(spg99_commit_latency_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Commits are slow on {{ $labels.instance }}
+          description: One commit in ten waits at least {{ $value | humanizeDuration }} for the Safekeepers.
+          runbook_url: operations/alerts.md#spg99commitsslow
+      - alert: Spg99ReadsFailing
+        expr: increase(spg99_read_through_failed_reads_total[5m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Reads of table data fail on {{ $labels.instance }}
+          description: Queries get error 58030, because object storage is unavailable or damaged.
+          runbook_url: operations/alerts.md#spg99readsfailing
+      - alert: Spg99PoolTimeouts
+        expr: increase(spg99_pool_checkout_timeouts_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Clients of {{ $labels.instance }} get no server connection in time
+          description: Waits for a server connection keep timing out at this Gateway.
+          runbook_url: operations/alerts.md#spg99pooltimeouts

@@ -86,6 +86,7 @@ class ReferencePagesTest {
         for (String source : sources(productModules(), "java")) {
             if (source.contains("import io.micrometer.")) {
                 metrics.addAll(metricsIn(source));
+                metrics.addAll(found("HistogramSnapshot\\.builder\\(\\)\\s*\\.name\\(\"(\\w+)\"", source));
             }
         }
         assertListed(METRICS, "[a-z0-9]+_\\w+", metrics);

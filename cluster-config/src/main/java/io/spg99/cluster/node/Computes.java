@@ -103,7 +103,7 @@ public final class Computes {
             MeterRegistry meters,
             List<AutoCloseable> resources)
             throws IOException {
-        Path run = postgres.resolve("run");
+        Path run = runDirectory(postgres);
         Optional<ReadThroughCaches> caches = ReadThroughCaches.open(
                 binaries.home().resolveSibling("native"),
                 run.resolve(".readthrough"),
@@ -131,6 +131,10 @@ public final class Computes {
             requireWorking(images, compute);
         }
         return compute;
+    }
+
+    static Path runDirectory(Path postgres) {
+        return postgres.resolve("run");
     }
 
     private static int startsAtOnce(Config config) {

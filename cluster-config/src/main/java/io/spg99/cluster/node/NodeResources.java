@@ -1,11 +1,11 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.object.ObjectStore;
@@ -55,7 +55,7 @@ final class NodeResources implements AutoCloseable {
             PageServices pageServices,
             Optional<ComputeNode> compute) {}
 
-    private final PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final PrometheusMeterRegistry meters = new NodeMeters();
     private final ExecutorService blocking = blockingThreads();
 
     /** {@link #close} closes these in this order. */
@@ -111,6 +111,7 @@ final class NodeResources implements AutoCloseable {
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
+        CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
         ComputeNode node = Computes.open(
                 config,
                 binaries,
@@ -183,6 +184,7 @@ final class NodeResources implements AutoCloseable {
         storage.handle((made, failure) -> made).join();
         blocking.shutdown();
         closeAll(resources);
+        meters.close();
     }
 
     static void closeAll(List<AutoCloseable> resources) {

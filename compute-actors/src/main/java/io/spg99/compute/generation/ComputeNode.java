@@ -85,6 +85,7 @@ public class ComputeNode implements AutoCloseable {
                         NativeLibrary.install(OwnerLibrary.NAME, libraries).map(Path::toString),
                         NativeLibrary.install("spg99_lz4", libraries).map(Path::toString),
                         NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
+                        NativeLibrary.install(CommitLatency.LIBRARY, libraries).map(Path::toString),
                         NativeLibrary.install("spg99_notable", libraries).map(Path::toString),
                         statisticsLimit.map(Path::toString),
                         statistics)

@@ -15,6 +15,7 @@ import java.util.Optional;
  * &lt;run&gt;/.tls                        the node's identity, for PostgreSQL to read
  * &lt;run&gt;/.spare                      data directories of spare servers
  * &lt;run&gt;/.trash                      data directories that are being deleted
+ * &lt;run&gt;/.commit-latency             see {@link CommitLatency}; servers find it relative to their data directory
  * </pre>
  *
  * A database id cannot begin with a dot, so these names never collide.
@@ -24,6 +25,7 @@ final class RunDirectory {
     private static final String TLS_DIRECTORY = ".tls";
     private static final String SPARE_DIRECTORY = ".spare";
     private static final String TRASH_DIRECTORY = ".trash";
+    private static final String COMMIT_LATENCY = ".commit-latency";
 
     /** A file in PGDATA that names the socket directory, if that is not PGDATA itself. */
     private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
@@ -51,6 +53,10 @@ final class RunDirectory {
 
     Path trash() {
         return root.resolve(TRASH_DIRECTORY);
+    }
+
+    Path commitLatency() {
+        return root.resolve(COMMIT_LATENCY);
     }
 
     /** The parent of the data directories of all generations of this database. */

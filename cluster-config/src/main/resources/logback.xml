@@ -1,4 +1,5 @@
 <configuration>
+  <conversionRule conversionWord="databaseName" class="io.spg99.cluster.cli.DatabaseNameConverter"/>
   <!-- What a client has written makes no second line and speaks to no terminal: control and format characters become
        spaces, in exceptions all but the line ends before what belongs to a stack trace.
        spg99.log.dir is set by the command line before the first logger is made. -->
@@ -11,7 +12,7 @@
       <totalSizeCap>512MB</totalSizeCap>
     </rollingPolicy>
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level [%logger{20}] %replace(%replace(%mdc{database}){'(.+)','database=$1 '}%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+',' '}%n%replace(%ex{12}){'(?:[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]|\n(?!\tat |\t\.\.\. |\t?Caused by: |\t?Suppressed: |\t?Wrapped by: |\z))+',' '}</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level [%logger{20}] %replace(%databaseName%replace(%mdc{database}){'(.+)','database=$1 '}%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+',' '}%n%replace(%ex{12}){'(?:[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]|\n(?!\tat |\t\.\.\. |\t?Caused by: |\t?Suppressed: |\t?Wrapped by: |\z))+',' '}</pattern>
     </encoder>
   </appender>
   <logger name="org.apache.pekko" level="WARN"/>

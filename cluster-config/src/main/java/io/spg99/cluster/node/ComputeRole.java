@@ -24,6 +24,7 @@ import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
@@ -71,6 +72,7 @@ final class ComputeRole {
     private final HistoryGate gate;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
+    private final StorageLags lags;
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
@@ -87,6 +89,8 @@ final class ComputeRole {
                 storage.objects(),
                 node.settings().secrets().systemTimeline(),
                 node.settings().member().recovery());
+        this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
+        lags.bindTo(node.resources().meters());
         this.services = startServices();
     }
 
@@ -121,7 +125,7 @@ final class ComputeRole {
     }
 
     private HistoryServices history(int recovery) {
-        return new HistoryServices(histories, recovery, gate::whyNoSeals);
+        return new HistoryServices(histories, recovery, gate::whyNoSeals, lags);
     }
 
     private DatabaseServices startServices() {
@@ -133,7 +137,8 @@ final class ComputeRole {
         ComputeNode compute = storage.compute().orElseThrow();
         Placement placement = startPlacement(compute);
         return new DatabaseServices(
-                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
+                base -> WalQuorum.create(
+                        base, discovery.safekeepers(), WalQuorumSettings.DEFAULT, lags.quorumReporter()),
                 placement,
                 owner -> ConnectionPools.create(
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),

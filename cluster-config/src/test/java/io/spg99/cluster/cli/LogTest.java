@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.joran.spi.JoranException;
+import io.spg99.storage.postgres.LogNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,15 +24,49 @@ final class LogTest {
 
     private static final String TAME = "a b [31mc 31md e f 2026 INFO forged";
 
-    @Test
-    void givenControlCharactersOfAClient_thenNoneReachesTheLogAndNoLineIsForged(@TempDir Path directory)
-            throws Exception {
+    private static LoggerContext logTo(Path directory) throws JoranException {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
         context.putProperty("spg99.log.dir", directory.toString());
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);
         configurator.doConfigure(LogTest.class.getResource("/logback.xml"));
+        return context;
+    }
+
+    @Test
+    void givenAKnownId_thenItsLinesBeginWithTheNameAndKeepTheId(@TempDir Path directory) throws Exception {
+        LogNames.put("d-17", "acme", "shop");
+        LogNames.put("00ff17", "acme", "shop");
+        LoggerContext context = logTo(directory);
+        Logger log = context.getLogger("test");
+        context.getMDCAdapter().setContextMap(Map.of("database", "d-17"));
+        log.info("stopped -> booting");
+        context.getMDCAdapter().clear();
+        log.info("database {}: refused", "d-17");
+        log.info("session 1: closed, database={}", "d-17");
+        log.info("timeline={} is followed", "00ff17");
+        log.info("database=d-18 is unknown");
+        log.info("database d-17 is a phrase");
+        context.stop();
+
+        assertEquals(
+                List.of(
+                        "acme/shop database=d-17 stopped -> booting",
+                        "acme/shop database d-17: refused",
+                        "acme/shop session 1: closed, database=d-17",
+                        "acme/shop timeline=00ff17 is followed",
+                        "database=d-18 is unknown",
+                        "database d-17 is a phrase"),
+                Files.readAllLines(directory.resolve("spg99.log")).stream()
+                        .map(line -> line.substring(line.indexOf("] ") + 2))
+                        .toList());
+    }
+
+    @Test
+    void givenControlCharactersOfAClient_thenNoneReachesTheLogAndNoLineIsForged(@TempDir Path directory)
+            throws Exception {
+        LoggerContext context = logTo(directory);
         Logger log = context.getLogger("test");
         context.getMDCAdapter().setContextMap(Map.of("database", "db\u001b"));
         log.info("user {}", HOSTILE);

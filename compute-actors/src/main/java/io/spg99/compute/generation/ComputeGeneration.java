@@ -11,6 +11,7 @@ import static io.spg99.compute.generation.GenerationState.WAITING;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.Shutdown.Cause;
+import io.spg99.storage.postgres.LogNames;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
@@ -100,6 +101,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private static Behavior<GenerationCommand> create(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, boolean queued) {
+        // The Database actor may be on another node.
+        spec.tenant().ifPresent(tenant -> LogNames.put(spec.databaseId(), tenant, spec.databaseName()));
         Map<String, String> mdc = Map.of(
                 "database", spec.databaseId(),
                 "timeline", spec.base().timeline().value(),

@@ -21,6 +21,7 @@ import java.util.OptionalInt;
  * @param wantedSince  when its first client began to wait, if that is known: its place among those that wait for their start
  * @param previous     no generation between this number and {@code generation} was started; a lower value than 1 means
  *                     that this is not known, as in a message from an earlier release
+ * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
  */
 public record GenerationSpec(
         String databaseId,
@@ -34,10 +35,41 @@ public record GenerationSpec(
         OptionalInt writer,
         int failures,
         Optional<Instant> wantedSince,
-        int previous) {
+        int previous,
+        Optional<String> tenant) {
 
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
+    }
+
+    /** For a generation whose tenant's name is not known. */
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince,
+            int previous) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                Optional.empty());
     }
 
     /** For a generation of which it is not known whether numbers were skipped before it. */

@@ -4,6 +4,7 @@ import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
+import io.spg99.storage.postgres.LogNames;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -36,13 +37,13 @@ final class TenantLogins {
      */
     private static final String SELECT = """
             (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier,
-                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id)
+                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ?
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
-                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id)
+                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name
              FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
@@ -188,13 +189,13 @@ final class TenantLogins {
                 select.setString(5, login.database());
                 select.setString(6, user);
                 try (ResultSet rows = select.executeQuery()) {
-                    return tenant(rows);
+                    return tenant(rows, login);
                 }
             }
         });
     }
 
-    private static Optional<Tenant> tenant(ResultSet rows) throws SQLException {
+    private static Optional<Tenant> tenant(ResultSet rows, Login login) throws SQLException {
         if (!rows.next()) {
             return Optional.empty();
         }
@@ -204,6 +205,10 @@ final class TenantLogins {
         boolean tenant = rows.getBoolean(7);
         Map<String, Database> databases = new HashMap<>();
         do {
+            if (login.database().equals(rows.getString(4))) {
+                // The Gateway itself knows only the ID.
+                LogNames.put(rows.getString(5), rows.getString(10), login.database());
+            }
             if (rows.getString(4) != null) {
                 databases.put(
                         rows.getString(4),

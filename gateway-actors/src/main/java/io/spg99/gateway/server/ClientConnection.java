@@ -61,6 +61,9 @@ final class ClientConnection {
     /** The client's address: the peer's, unless a load balancer or the HTTP API has named another before the login. */
     SocketAddress remote;
 
+    /** For the end of log lines: it names the database once the client has logged in. */
+    String inDatabase = "";
+
     private final Future<?> loginTimeout;
     private @Nullable AtomicInteger countedIn;
     private boolean closing;
@@ -180,11 +183,12 @@ final class ClientConnection {
                 : REFUSALS.tell(remote, error.message());
         if (before.isPresent()) {
             LOG.info(
-                    "session {}: {} {}, remote={}{}",
+                    "session {}: {} {}, remote={}{}{}",
                     id,
                     error.sqlState(),
                     error.message(),
                     remote,
+                    inDatabase,
                     before.getAsInt() == 0
                             ? ""
                             : ", repeated " + before.getAsInt() + " times since it was last logged");

@@ -194,7 +194,7 @@ final class ClientRelay implements ServerConnection.Receiver {
     void refuseQueued(SqlError error) {
         if (input.isReadable()) {
             input.beginSkipping();
-            LOG.info("session {}: {} {}", connection.id, error.sqlState(), error.message());
+            LOG.info("session {}: {} {}{}", connection.id, error.sqlState(), error.message(), connection.inDatabase);
             output.error(error);
         }
         proceed();
@@ -239,7 +239,7 @@ final class ClientRelay implements ServerConnection.Receiver {
             }
             case COMMIT_UNKNOWN -> listener.fail(COMMIT_UNKNOWN);
             case MALFORMED -> {
-                LOG.error("session {}: the backend violated the protocol", connection.id);
+                LOG.error("session {}: the backend violated the protocol{}", connection.id, connection.inDatabase);
                 listener.end();
                 connection.closeAfterFlush();
             }

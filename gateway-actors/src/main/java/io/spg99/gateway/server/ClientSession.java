@@ -263,7 +263,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         listen.endRestore();
         if (!output.loginCompleted() && !refusals.isEmpty()) {
-            LOG.info("session {}: the server rejected a setting of the startup packet", connection.id);
+            LOG.info(
+                    "session {}: the server rejected a setting of the startup packet{}",
+                    connection.id,
+                    connection.inDatabase);
             discard(server);
             fail(refusals.getFirst().error());
             return;
@@ -500,7 +503,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private void onAbandonedTooLong(ServerConnection server) {
         if (state.is(Phase.ABANDONED)) {
-            LOG.info("session {}: cancelling a query because its client has disconnected", connection.id);
+            LOG.info(
+                    "session {}: cancelling a query because its client has disconnected{}",
+                    connection.id,
+                    connection.inDatabase);
             server.cancel().thenAccept(done -> pool.loop().execute(this::end));
         }
     }
@@ -548,7 +554,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         if (protocol.takesFinalError()) {
             fail(protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
         } else {
-            LOG.info("session {}: closed with the backend connection", connection.id);
+            LOG.info("session {}: closed with the backend connection{}", connection.id, connection.inDatabase);
             end();
             connection.closeAfterFlush();
         }

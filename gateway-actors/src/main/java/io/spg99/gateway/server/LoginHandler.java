@@ -270,6 +270,9 @@ final class LoginHandler extends ByteToMessageDecoder {
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
         state = State.DONE;
         TenantDirectory.Database found = known.databases().get(database);
+        if (found != null) {
+            connection.inDatabase = ", database=" + found.id();
+        }
         // Checked after the password, so that the refusal tells a stranger nothing about which databases exist.
         if (found != null && !found.allowed().allows(connection.remote)) {
             connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));

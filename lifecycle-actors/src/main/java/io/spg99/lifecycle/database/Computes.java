@@ -183,7 +183,10 @@ final class Computes {
                 follows,
                 failures,
                 wantedSince,
-                database.nextGeneration() - 1);
+                database.nextGeneration() - 1,
+                Optional.of(spec.tenant()));
+        // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
+        actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         ActorRef<GenerationCommand> ref = spawner.spawn(
                 "generation-" + generation,
                 actor.services().generation().apply(start, events),

@@ -32,6 +32,8 @@ import java.util.UUID;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -199,6 +201,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private final DatabaseContext actor;
     private final JournalChoice journal;
     private final DatabaseMeter meter;
+    private final LagReporter lag;
     private final StateChangePublisher stateChanges;
 
     // These parts are replaced at every recovery.
@@ -281,6 +284,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());
+        this.lag = new LagReporter(services);
         this.stateChanges = new StateChangePublisher(id, services.catalog(), services.clock(), actor.log()::info);
         makeParts();
     }
@@ -397,6 +401,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public SignalHandler<DatabaseState> signalHandler() {
         return newSignalHandlerBuilder()
                 .onSignal(RecoveryCompleted.instance(), state -> onRecoveryCompleted())
+                .onSignal(PreRestart.instance(), state -> lag.clear())
+                .onSignal(PostStop.instance(), state -> lag.clear())
                 .build();
     }
 
@@ -542,6 +548,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onRecovered(Existing database) {
         recovered = true;
+        actor.log().name(database);
         projection.project(database);
         historyEvents.proceedLater();
         return switch (database.lifecycle()) {
@@ -670,6 +677,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private EffectBuilder<DatabaseEvent, DatabaseState> perform(Existing database, Step.Go step) {
         if (step.events().isEmpty()) {
             step.then().accept(database);
+            lag.update(database, storage);
             return Effect().none();
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
@@ -680,7 +688,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             DatabaseState before, String reason, DatabaseEvent... events) {
         List<DatabaseEvent> all = List.of(events);
         return Effect().persist(all).thenRun((DatabaseState after) -> {
+            actor.log().name(after);
             projection.onPersisted(before, after, all, reason);
+            lag.update(after, storage);
             historyEvents.proceedLater();
         });
     }

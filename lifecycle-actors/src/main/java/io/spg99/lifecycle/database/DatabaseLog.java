@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.storage.postgres.LogNames;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.MDC;
@@ -14,6 +16,15 @@ final class DatabaseLog {
     DatabaseLog(String id, Supplier<Logger> logger) {
         this.id = id;
         this.logger = logger;
+    }
+
+    /** Makes the node's log show the database's name wherever a line has the ID of the database or its timeline. */
+    void name(DatabaseState state) {
+        if (state instanceof DatabaseState.Existing database) {
+            DatabaseSpec spec = database.spec();
+            LogNames.put(id, spec.tenant(), spec.name());
+            LogNames.put(spec.timelineId(), spec.tenant(), spec.name());
+        }
     }
 
     void debug(String format, Object... arguments) {

@@ -9,5 +9,13 @@ import java.util.function.Supplier;
  *
  * @param recovery how often the platform was recovered from its bucket
  * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
+ * @param lags shows how far snapshots and the archive are behind
  */
-public record HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {}
+public record HistoryServices(
+        TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals, StorageLags lags) {
+
+    /** Without metrics. */
+    public HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {
+        this(timelines, recovery, whyNoSeals, StorageLags.unbound());
+    }
+}

@@ -391,6 +391,25 @@ public final class QuorumProtocol {
         get.replyTo().tell(new QuorumReply.Positions(generation, quorum, Map.copyOf(flushed)));
     }
 
+    boolean isFollowing() {
+        return phase == Phase.FOLLOWING;
+    }
+
+    /**
+     * Returns the bytes of WAL that the quorum has and each Safekeeper lacks, or nothing if no writer is followed. A
+     * Safekeeper that has never answered lacks at least the WAL of this generation.
+     */
+    Map<SafekeeperId, Long> lags() {
+        Map<SafekeeperId, Long> lags = new TreeMap<>();
+        QuorumDecision chosen = decision;
+        if (isFollowing() && chosen != null) {
+            for (SafekeeperId id : SafekeeperId.ALL) {
+                lags.put(id, quorum.minus(Lsn.min(quorum, flushed.getOrDefault(id, chosen.end()))));
+            }
+        }
+        return lags;
+    }
+
     private void onDelete(QuorumCommand.Delete delete) {
         begin(Phase.DELETING, delete.replyTo());
         askAgain();

@@ -1,10 +1,14 @@
 package io.spg99.storage.quorum;
 
 import io.spg99.storage.safekeeper.SafekeeperDirectory;
+import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.security.SecureRandom;
+import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -24,11 +28,21 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
 
     private final QuorumProtocol protocol;
     private final Confirmations confirmations;
+    private final Consumer<Map<SafekeeperId, Long>> lags;
 
     public static Behavior<QuorumCommand> create(
             TimelineBase base, SafekeeperDirectory safekeepers, WalQuorumSettings settings) {
-        return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new WalQuorum(context, timers, base, safekeepers, settings)));
+        return create(base, safekeepers, settings, lags -> {});
+    }
+
+    /** @param lags gets the bytes that each Safekeeper lacks while a writer is followed, and otherwise an empty map */
+    public static Behavior<QuorumCommand> create(
+            TimelineBase base,
+            SafekeeperDirectory safekeepers,
+            WalQuorumSettings settings,
+            Consumer<Map<SafekeeperId, Long>> lags) {
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> new WalQuorum(context, timers, base, safekeepers, settings, lags)));
     }
 
     private WalQuorum(
@@ -36,8 +50,10 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
             TimerScheduler<QuorumCommand> timers,
             TimelineBase base,
             SafekeeperDirectory safekeepers,
-            WalQuorumSettings settings) {
+            WalQuorumSettings settings,
+            Consumer<Map<SafekeeperId, Long>> lags) {
         super(context);
+        this.lags = lags;
         this.protocol = new QuorumProtocol(
                 base,
                 safekeepers,
@@ -51,7 +67,13 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
 
     @Override
     public Receive<QuorumCommand> createReceive() {
-        return newReceiveBuilder().onAnyMessage(this::onCommand).build();
+        return newReceiveBuilder()
+                .onAnyMessage(this::onCommand)
+                .onSignal(PostStop.class, signal -> {
+                    lags.accept(Map.of());
+                    return this;
+                })
+                .build();
     }
 
     private Behavior<QuorumCommand> onCommand(QuorumCommand command) {
@@ -60,6 +82,10 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
             case QuorumCommand.Confirm confirm -> confirmations.onRequest(confirm);
             case Confirmations.Heard heard -> confirmations.onHeard(heard);
             default -> protocol.onCommand(command);
+        }
+        // The replies to a poll come one by one, and the last to answer would seem to lag. So the next tick reports.
+        if (!(command instanceof FromSafekeeper) || !protocol.isFollowing()) {
+            lags.accept(protocol.lags());
         }
         return this;
     }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -65,6 +66,7 @@ class WalQuorumTest {
     }));
 
     private final Map<SafekeeperId, ActorRef<SafekeeperCommand>> reachable = new ConcurrentHashMap<>();
+    private final AtomicReference<Map<SafekeeperId, Long>> lags = new AtomicReference<>(Map.of());
     private final ActorRef<QuorumCommand> quorum;
 
     WalQuorumTest() {
@@ -73,7 +75,7 @@ class WalQuorumTest {
             probes.put(id, probe);
             reachable.put(id, probe.getRef());
         }
-        quorum = kit.spawn(WalQuorum.create(BASE, () -> reachable, QUICK));
+        quorum = kit.spawn(WalQuorum.create(BASE, () -> reachable, QUICK, lags::set));
     }
 
     @AfterEach
@@ -465,6 +467,26 @@ class WalQuorumTest {
         quorum.tell(new QuorumCommand.GetPositions(asker.getRef()));
         assertEquals(
                 at(140), asker.expectMessageClass(QuorumReply.Positions.class).quorum());
+    }
+
+    @Test
+    void givenAWriter_whenOneSafekeeperIsBehind_thenItLagsUntilItCatchesUpOrTheQuorumEnds() {
+        prepared(2);
+        quorum.tell(new QuorumCommand.Follow(2, WRITER, asker.getRef(), listener));
+        ActorRef<SafekeeperReply> replies =
+                expect(SK1, SafekeeperCommand.Attach.class).replyTo();
+
+        position(SK1, replies, 2, 150);
+        position(SK2, replies, 2, 140);
+        awaitLags(Map.of(SK1, 0L, SK2, 0L, SK3, 40L));
+        position(SK3, replies, 2, 140);
+        awaitLags(Map.of(SK1, 0L, SK2, 0L, SK3, 0L));
+        kit.stop(quorum);
+        awaitLags(Map.of());
+    }
+
+    private void awaitLags(Map<SafekeeperId, Long> expected) {
+        Awaitility.await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertEquals(expected, lags.get()));
     }
 
     /** Safekeepers that answer GetPosition with what {@code flushed} has for them at that time. */

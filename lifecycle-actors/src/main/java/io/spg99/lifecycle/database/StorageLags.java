@@ -1,0 +1,92 @@
+package io.spg99.lifecycle.database;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * Gauges of how far the Safekeepers, the snapshots and the WAL archive are behind the writers of one node. Each gauge
+ * is the largest value among the awake databases, so the number of series is fixed. It is thread-safe.
+ */
+public final class StorageLags {
+
+    /** @param unarchivedSince the time of the oldest commit that object storage lacks */
+    record Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {}
+
+    private final Clock clock;
+    private final long walForSnapshot;
+
+    // Each reporter has a key of its own, because the next actor of a database may start before the last has ended.
+    private final Map<Object, Lag> databases = new ConcurrentHashMap<>();
+    private final Map<Object, Map<SafekeeperId, Long>> quorums = new ConcurrentHashMap<>();
+
+    /** @param walForSnapshot the bytes of WAL after which the Pageserver makes a snapshot */
+    public StorageLags(Clock clock, long walForSnapshot) {
+        this.clock = clock;
+        this.walForSnapshot = walForSnapshot;
+    }
+
+    /** For actors whose lags no registry shows. */
+    static StorageLags unbound() {
+        return new StorageLags(Clock.systemUTC(), 0);
+    }
+
+    public void bindTo(MeterRegistry meters) {
+        for (SafekeeperId id : SafekeeperId.ALL) {
+            Gauge.builder("spg99.safekeeper.lag.bytes", () -> safekeeperBytes(id))
+                    .description("WAL that this Safekeeper lacks and the two others have")
+                    .tag("safekeeper", id.value())
+                    .register(meters);
+        }
+        Gauge.builder("spg99.snapshot.lag.bytes", this::snapshotBytes)
+                .description("WAL after the newest snapshot, if the next snapshot is due")
+                .register(meters);
+        Gauge.builder("spg99.archive.lag.seconds", this::archiveSeconds)
+                .description("age of the oldest commit that is not in object storage yet")
+                .register(meters);
+    }
+
+    /** Returns the consumer of one WAL quorum's lags in bytes. An empty map removes that quorum from the gauges. */
+    public Consumer<Map<SafekeeperId, Long>> quorumReporter() {
+        Object key = new Object();
+        return lags -> quorums.compute(key, (same, before) -> lags.isEmpty() ? null : lags);
+    }
+
+    /** Returns the consumer of one Database actor's lag. An empty value removes that database from the gauges. */
+    Consumer<Optional<Lag>> databaseReporter() {
+        Object key = new Object();
+        return lag -> databases.compute(key, (same, before) -> lag.orElse(null));
+    }
+
+    long walForSnapshot() {
+        return walForSnapshot;
+    }
+
+    private long safekeeperBytes(SafekeeperId id) {
+        return quorums.values().stream()
+                .mapToLong(lags -> lags.getOrDefault(id, 0L))
+                .max()
+                .orElse(0);
+    }
+
+    private long snapshotBytes() {
+        return databases.values().stream().mapToLong(Lag::snapshotBytes).max().orElse(0);
+    }
+
+    private double archiveSeconds() {
+        return databases.values().stream()
+                .flatMap(lag -> lag.unarchivedSince().stream())
+                .min(Comparator.naturalOrder())
+                .map(since ->
+                        Math.max(0, Duration.between(since, clock.instant()).toMillis()) / 1000.0)
+                .orElse(0.0);
+    }
+}

@@ -1,0 +1,117 @@
+package io.spg99.lifecycle.database;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.pageserver.PageserverCommand.Advance;
+import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** The gauges of lag follow the awake databases of a node. */
+class StorageLagsTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final long MIB = 1 << 20;
+    private static final String SNAPSHOT = "spg99.snapshot.lag.bytes";
+    private static final String ARCHIVE = "spg99.archive.lag.seconds";
+
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    private final FakeHistories histories = new FakeHistories();
+    private final MutableClock scrapeTime = new MutableClock();
+    private final StorageLags lags = new StorageLags(scrapeTime, 8 * MIB);
+    private final World world = new World(KIT, Optional.of(new HistoryServices(histories, 0, Optional::empty, lags)));
+
+    StorageLagsTest() {
+        lags.bindTo(meters);
+    }
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private Advance write(long end) {
+        world.say(new QuorumEvent.Advanced(
+                2, WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)), new Lsn(end), List.of(), false));
+        return world.pageserver.expectMessageClass(Advance.class);
+    }
+
+    private void await(String gauge, double expected) {
+        Awaitility.await(gauge)
+                .atMost(Duration.ofMinutes(1))
+                .untilAsserted(
+                        () -> assertEquals(expected, meters.get(gauge).gauge().value()));
+    }
+
+    private Advance behind() {
+        world.create();
+        world.wake(2);
+        write(100 * MIB);
+        Advance advance = write(140 * MIB);
+        scrapeTime.advance(Duration.ofSeconds(30));
+        await(SNAPSHOT, 40 * MIB);
+        await(ARCHIVE, 30);
+        return advance;
+    }
+
+    @Test
+    void givenLags_whenStorageCatchesUp_thenAnIdleDatabaseHasNone() {
+        Advance advance = behind();
+
+        // Too little WAL is left for another snapshot.
+        Lsn snapshot = new Lsn(139 * MIB);
+        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), snapshot, snapshot, 123));
+        await(SNAPSHOT, 0);
+        world.timePasses(Duration.ofSeconds(3));
+        histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+        await(ARCHIVE, 0);
+    }
+
+    @Test
+    void givenLags_whenTheDatabaseStops_thenItLeavesTheGauges() {
+        behind();
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        await(SNAPSHOT, 0);
+        await(ARCHIVE, 0);
+    }
+
+    @Test
+    void givenLags_whenTheActorEndsAbruptly_thenItLeavesTheGauges() {
+        behind();
+        KIT.stop(world.database);
+        await(SNAPSHOT, 0);
+        await(ARCHIVE, 0);
+    }
+
+    @Test
+    void givenTwoQuorums_thenASafekeepersLagIsTheLargerOne() {
+        SafekeeperId id = SafekeeperId.ALL.getLast();
+        Consumer<Map<SafekeeperId, Long>> one = lags.quorumReporter();
+        one.accept(Map.of(id, 700L));
+        lags.quorumReporter().accept(Map.of(id, 20L));
+        assertEquals(700, safekeeperLag(id));
+        assertEquals(0, safekeeperLag(SafekeeperId.ALL.getFirst()));
+        one.accept(Map.of());
+        assertEquals(20, safekeeperLag(id));
+    }
+
+    private double safekeeperLag(SafekeeperId id) {
+        return meters.get("spg99.safekeeper.lag.bytes")
+                .tag("safekeeper", id.value())
+                .gauge()
+                .value();
+    }
+}

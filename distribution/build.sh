@@ -21,7 +21,7 @@ done
 for made in "$out"/spg99_*.deb; do
     [ -f "$made" ] && [ -f "$out/$name.tar.gz" ] && [ ! -d "$out/stage" ] || break
     [ -n "$(find "$here/target/dist/lib" "$here/target/dist/tools" "$home/client/target/dist/lib" "$home/docs" "$home/spg99" "$home/pom.xml" \
-        "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" -newer "$made" -print)" ] || exit 0
+        "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" "$home/monitoring" -newer "$made" -print)" ] || exit 0
 done
 
 rm -rf "$out"
@@ -44,6 +44,7 @@ copy client "$home"/client/target/dist/lib/*.jar
 cp -R "$home/docs" "$stage/$name/docs"
 copy . "$home/spg99" "$here/node.conf"
 copy kubernetes "$here"/kubernetes/*
+copy monitoring "$home"/monitoring/*
 # What the launcher knows it by: a name that changes with all that the JVM could have recorded.
 digest=$(cd "$stage/$name" && { ls lib client && cat spg99 lib/*-"$version".jar client/*-"$version".jar; } | sha256sum | cut -c 1-16)
 echo "$version $digest" >"$stage/$name/RELEASE"

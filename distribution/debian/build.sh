@@ -8,6 +8,9 @@ mkdir -p "$root/usr/lib" "$root/usr/bin" "$root/usr/lib/systemd/system" "$root/u
 mv "$stage/$name" "$root/usr/lib/spg99"
 mv "$root/usr/lib/spg99/docs" "$root/usr/share/doc/spg99"
 mv "$root/usr/lib/spg99/kubernetes" "$root/usr/share/doc/spg99/kubernetes"
+# Prometheus reads these files, and some systems leave out /usr/share/doc.
+mkdir "$root/usr/share/spg99"
+mv "$root/usr/lib/spg99/monitoring" "$root/usr/share/spg99/monitoring"
 mv "$root/usr/lib/spg99/node.conf" "$root/etc/spg99/node.conf"
 cp "$here/debian/service" "$root/usr/lib/spg99/service"
 cp "$here/debian/spg99.service" "$root/usr/lib/systemd/system/spg99.service"

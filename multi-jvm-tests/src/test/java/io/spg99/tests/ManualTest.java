@@ -68,7 +68,7 @@ class ManualTest {
     }
 
     /** As web pages name headings: small letters, digits and hyphens. */
-    private static Set<String> anchors(Path page) throws IOException {
+    static Set<String> anchors(Path page) throws IOException {
         return Pattern.compile("(?m)^#+ +(.+)$")
                 .matcher(Files.readString(page))
                 .results()

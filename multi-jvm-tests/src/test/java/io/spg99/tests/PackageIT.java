@@ -207,6 +207,10 @@ class PackageIT {
                 "--offline",
                 root.resolve("etc/spg99/node.conf").toString());
         assertTrue(machine.contains("control"), machine);
+        for (String name : List.of("alerts.yml", "prometheus.yml", "dashboard.json")) {
+            Path packaged = root.resolve("usr/share/spg99/monitoring").resolve(name);
+            assertEquals(-1, Files.mismatch(Path.of("..", "monitoring", name), packaged), name);
+        }
 
         Path manifest = root.resolve("usr/share/doc/spg99/kubernetes/configuration.yaml");
         Map<String, Map<String, String>> first =

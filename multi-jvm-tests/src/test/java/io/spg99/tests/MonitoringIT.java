@@ -1,0 +1,107 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.Metrics;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Set;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** What an operator's tools read from a running platform: its metrics and its log. */
+@Slow
+@ExtendWith(SharedDev.class)
+@ResourceLock(SharedDev.LOCK)
+class MonitoringIT {
+
+    /** These need a fault or a bucket. {@link ReferencePagesTest} holds the reference page to the code. */
+    private static final Set<String> CONDITIONAL =
+            Set.of("spg99_health_problems", "spg99_object_storage_requests_total");
+
+    private static final String COMMITS = "spg99_commit_latency_seconds_count";
+
+    private final DevProcess dev;
+
+    MonitoringIT(DevProcess dev) {
+        this.dev = dev;
+    }
+
+    private Metrics scrape() {
+        return new Metrics(dev.api().text("/metrics"));
+    }
+
+    @Test
+    void givenADatabaseInUse_thenItsCommitsAreMeasuredTheLogNamesItAndEveryMetricExists() throws Exception {
+        assertEquals(
+                201,
+                dev.api().post("/v2/tenants/demo/dbs", "{\"name\":\"watched\"}").status());
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("watched"), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            assertOnlyWritesAreMeasured(statement);
+            assertEveryMetricExists();
+            assertTheLogNamesTheDatabase();
+        } finally {
+            assertEquals(
+                    202,
+                    dev.api().delete("/v2/tenants/demo/dbs/watched?force=true").status());
+        }
+    }
+
+    /** The system database commits too, so the counts are not exact. */
+    private void assertOnlyWritesAreMeasured(Statement statement) throws SQLException {
+        statement.execute("CREATE TABLE item (id int)");
+        double before = scrape().sum(COMMITS);
+        for (int row = 0; row < 20; row++) {
+            statement.execute("INSERT INTO item VALUES (1)");
+        }
+        Metrics written = scrape();
+        assertTrue(written.sum(COMMITS) >= before + 20, written.text());
+        assertTrue(written.sum("spg99_commit_latency_seconds_sum") > 0, written.text());
+
+        statement.execute("DO $$BEGIN FOR i IN 1..10000 LOOP PERFORM FROM item; COMMIT; END LOOP; END$$");
+        assertTrue(scrape().sum(COMMITS) < written.sum(COMMITS) + 10_000, "read-only commits were measured");
+    }
+
+    private void assertEveryMetricExists() throws IOException {
+        Set<String> named = MonitoringFiles.metrics();
+        assertTrue(named.containsAll(CONDITIONAL) && named.contains(COMMITS), named.toString());
+        named.removeAll(CONDITIONAL);
+        String reference = Files.readString(Path.of("..", "docs/reference/metrics.md"));
+        CONDITIONAL.forEach(name -> assertTrue(reference.contains("\n| `" + name + "` "), name));
+        Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            String text = scrape().text();
+            assertEquals(
+                    List.of(),
+                    named.stream()
+                            .filter(name -> !text.contains("\n" + name + " ") && !text.contains("\n" + name + "{"))
+                            .toList());
+        });
+    }
+
+    private void assertTheLogNamesTheDatabase() {
+        String id = dev.api().database("demo", "watched").path("id").asText();
+        String timeline =
+                dev.api().database("demo", "watched").path("timeline_id").asText();
+        Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            String log = Files.readString(dev.data().resolve("logs/spg99.log"));
+            for (String line : List.of(
+                    "] demo/watched database=" + id + " stopped -> booting",
+                    "] demo/watched database=" + id + " generation=2 starts on timeline=" + timeline,
+                    "] demo/watched database " + id + ": lease on generation")) {
+                assertTrue(log.contains(line), line);
+            }
+        });
+    }
+}

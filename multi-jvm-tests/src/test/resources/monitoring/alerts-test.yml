@@ -1,0 +1,254 @@
+# Tests for "promtool test rules". A fault lasts from minute 10 to minute 50. Each test lists all alerts that fire
+# before it, at its end and after it, so no other alert may fire either.
+rule_files: [../../../../../monitoring/alerts.yml]
+evaluation_interval: 1m
+
+tests:
+  # Two control nodes report each problem of health. Its one alert fires and clears at the first evaluation.
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="member", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="member", node="db3"}'
+        values: _x10 1+0x39 stale
+      - &up {series: 'up{job="spg99", instance="db1"}', values: 1+0x70}
+    promql_expr_test:
+      - {expr: &firing 'count without (alertstate, severity) (ALERTS{alertstate="firing"})', eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99NodeDown", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="safekeeper", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="safekeeper", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99SafekeeperDown", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="pageserver", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="pageserver", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99PageserverDown", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="object_storage", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="object_storage", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99ObjectStorageFailing", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="disk", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="disk", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99DiskNearlyFull", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="certificate", node="db3"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="certificate", node="db3"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99CertificateExpiring", job="spg99", node="db3"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'up{job="spg99", instance="db1"}'
+        values: 1+0x9 stale _x39 1+0x20
+      - series: 'up{job="other", instance="web"}'
+        values: 0+0x70
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99NoTargets"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'up{job="spg99", instance="db1"}'
+        values: 1+0x9 0+0x39 1+0x20
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99TargetDown", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_node_ready{job="spg99", instance="db1"}'
+        values: 1+0x9 0+0x39 1+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99NodeNotReady", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'jvm_gc_live_data_size_bytes{job="spg99", instance="db1"}'
+        values: 80+0x9 95+0x39 80+0x20
+      - series: 'jvm_gc_max_data_size_bytes{job="spg99", instance="db1"}'
+        values: 100+0x9 100+0x39 100+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99HeapNearlyFull", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'process_files_open_files{job="spg99", instance="db1"}'
+        values: 70+0x9 90+0x39 70+0x20
+      - series: 'process_files_max_files{job="spg99", instance="db1"}'
+        values: 100+0x9 100+0x39 100+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99FileDescriptorsNearlyExhausted", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_safekeepers_reachable{job="spg99", instance="db1"}'
+        values: 2+0x9 1+0x39 2+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99NoQuorum", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_safekeeper_lag_bytes{job="spg99", instance="db1", safekeeper="sk2"}'
+        values: 1000000+0x9 100000000+0x39 1000000+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99SafekeeperLagging", job="spg99", safekeeper="sk2"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_safekeeper_lacking_databases{job="spg99", instance="db1", safekeeper="sk2"}'
+        values: 0+0x9 3+0x39 0+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99SafekeeperLacksDatabases", job="spg99", safekeeper="sk2"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_snapshot_lag_bytes{job="spg99", instance="db1"}'
+        values: 200000000+0x9 600000000+0x39 200000000+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99SnapshotsLagging", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_archive_lag_seconds{job="spg99", instance="db1"}'
+        values: 9+0x9 90+0x39 9+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99ArchiveLagging", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_commit_latency_seconds_bucket{job="spg99", instance="db1", le="0.1"}'
+        values: 0+60x9 540+0x39 600+60x20
+      - series: 'spg99_commit_latency_seconds_bucket{job="spg99", instance="db1", le="0.25"}'
+        values: 0+60x70
+      - series: 'spg99_commit_latency_seconds_bucket{job="spg99", instance="db1", le="+Inf"}'
+        values: 0+60x70
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99CommitsSlow", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_read_through_failed_reads_total{job="spg99", instance="db1"}'
+        values: 0+0x9 1+1x39 40+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99ReadsFailing", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_pool_checkout_timeouts_total{job="spg99", instance="db1"}'
+        values: 0+0x9 1+1x39 40+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99PoolTimeouts", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 60m}

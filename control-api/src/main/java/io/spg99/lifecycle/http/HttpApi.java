@@ -75,6 +75,7 @@ public final class HttpApi {
         EventStreams streams = new EventStreams(services.catalog());
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services.gatewayCa()).routes(),
+                        new ClusterRoutes(services.health()).routes(),
                         new EventRoutes(services, streams).routes(),
                         new ActivityRoutes(services).routes(),
                         new AccountRoutes(services).routes(),

@@ -60,8 +60,12 @@ final class SystemRoutes {
         }
         SortedMap<String, Health.RoleHealth> roles = health.roles();
         boolean live = roles.values().stream().allMatch(Health.RoleHealth::live);
-        boolean ready = live && roles.values().stream().allMatch(Health.RoleHealth::ready);
+        List<Health.Problem> problems = health.problems();
+        Health.Status status = Health.Status.of(roles, problems);
+        boolean ready = status != Health.Status.UNAVAILABLE;
         Map<String, Object> json = new LinkedHashMap<>();
+        json.put("status", status);
+        json.put("problems", problems);
         json.put("live", live);
         json.put("ready", ready);
         json.put("roles", roles);

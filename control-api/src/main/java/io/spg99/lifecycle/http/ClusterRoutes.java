@@ -1,0 +1,31 @@
+package io.spg99.lifecycle.http;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Serves the cluster's problems and measurements in one response. */
+record ClusterRoutes(Health health) {
+
+    List<Route> routes() {
+        return List.of(Route.of(HttpMethods.GET, "/v2/cluster", this::describe).accountWide());
+    }
+
+    private CompletionStage<HttpResponse> describe(ApiRequest request) {
+        List<Health.Problem> problems = health.problems();
+        ClusterFigures figures = health.figures();
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("status", Health.Status.of(health.roles(), problems));
+        json.put("problems", problems);
+        json.put("nodes", figures.nodes());
+        json.put("safekeepers", figures.safekeepers());
+        json.put("snapshot_lag_bytes", figures.snapshotLagBytes());
+        json.put("archive_lag_seconds", figures.archiveLagSeconds());
+        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
+    }
+}

@@ -17,7 +17,7 @@ final class ServerCommands {
                 Command.of(
                                 "status",
                                 "",
-                                "Show the platform's health; exit code 1 if it is not ready.",
+                                "Show the platform's health and problems; exit code 1 if it is not ready.",
                                 ServerCommands::status)
                         .option("--wait", "Wait until it is ready; exit code 5 on timeout.")
                         .option("--timeout TIME", "The time limit of --wait (default: 60s).")
@@ -78,6 +78,7 @@ final class ServerCommands {
             List<Json> roles = new ArrayList<>();
             health.get("roles").fields().forEach((role, state) -> roles.add(state.with("role", role)));
             call.output().list(roles, "ROLE=role", "LIVE=live", "READY=ready", "DETAIL=detail");
+            health.get("problems").items().forEach(problem -> call.output().raw(describe(problem)));
         } else {
             call.output().one(health.with("url", call.api().server().url()));
         }
@@ -85,7 +86,23 @@ final class ServerCommands {
         if (!ready) {
             throw Failure.failed(call.api().server().url() + " is not ready");
         }
-        call.caller().say(call.api().server().url() + " is ready.");
+        int problems = health.get("problems").items().size();
+        call.caller()
+                .say(call.api().server().url()
+                        + (problems == 0
+                                ? " is ready."
+                                : " is degraded: it works, but has %d problem%s."
+                                        .formatted(problems, problems == 1 ? "" : "s")));
+    }
+
+    /** The texts are too long for the columns of a table. */
+    private static String describe(Json problem) {
+        return "%nProblem (%s, since %s): %s%n  What to do: %s%n"
+                .formatted(
+                        Cells.plain(problem.get("kind").text()),
+                        Cells.text("at", problem.get("since")),
+                        Cells.plain(problem.get("message").text()),
+                        Cells.plain(problem.get("fix").text()));
     }
 
     private static Optional<Json> reachable(Call call) {

@@ -1,18 +1,17 @@
 package io.spg99.cluster.doctor;
 
 import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.health.Disks;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Role;
 import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -45,27 +44,16 @@ record DiskCheck(Target target) implements Check {
             return List.of(problem(String.valueOf(e.getMessage()), "check " + setting));
         }
         List<Finding> findings = new ArrayList<>();
-        Set<FileStore> disks = new HashSet<>();
-        for (String part : List.of("", "safekeepers", "postgres", "objects", "page-cache", "logs")) {
-            Path directory = existing(target.data().resolve(part));
-            FileStore disk = Files.getFileStore(directory);
-            if (disks.add(disk)) {
-                findings.add(sync(directory));
-                findings.add(space(directory, disk.getUsableSpace()));
-            }
+        for (Disks.Mount disk : new Disks(target.data(), target.data().resolve("postgres")).mounts()) {
+            findings.add(sync(disk.directory()));
+            findings.add(space(disk.directory(), Files.getFileStore(disk.directory()).getUsableSpace()));
         }
         if (target.has(Role.SAFEKEEPER)) {
             Path wal = target.data().resolve("safekeepers");
-            durability(wal, Files.getFileStore(existing(wal)).type()).ifPresent(findings::add);
+            durability(wal, Files.getFileStore(Disks.existing(wal)).type()).ifPresent(findings::add);
         }
         findings.add(postgresUser(setting));
         return findings;
-    }
-
-    /** A directory that does not exist yet will be on the disk of its nearest ancestor. */
-    private static Path existing(Path directory) {
-        Path parent = directory.getParent();
-        return parent == null || Files.exists(directory) ? directory : existing(parent);
     }
 
     private Finding sync(Path directory) {
@@ -111,7 +99,7 @@ record DiskCheck(Target target) implements Check {
             return problem(String.valueOf(e.getMessage()), "run SPG99 as an ordinary user");
         }
         // A start opens the data directory itself to that user, but not the directories above it.
-        Path above = existing(Optional.ofNullable(target.data().getParent()).orElse(target.data()));
+        Path above = Disks.existing(Optional.ofNullable(target.data().getParent()).orElse(target.data()));
         return user.canReach(above)
                 ? ok("PostgreSQL's user %s can reach the data directory".formatted(user.name()))
                 : warning(

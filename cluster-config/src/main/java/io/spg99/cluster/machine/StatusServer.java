@@ -1,14 +1,16 @@
 package io.spg99.cluster.machine;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.Node;
 import io.spg99.lifecycle.http.Health;
+import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -25,8 +27,6 @@ import java.util.concurrent.Executors;
  * </pre>
  */
 final class StatusServer implements AutoCloseable {
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private static final int BACKLOG = 16;
 
@@ -64,11 +64,17 @@ final class StatusServer implements AutoCloseable {
     }
 
     private void answer(HttpExchange exchange, boolean ready) throws IOException {
-        Optional<SortedMap<String, Health.RoleHealth>> roles = node.map(Node::readiness);
-        boolean all = roles.stream().flatMap(map -> map.values().stream()).allMatch(Health.RoleHealth::ready)
-                && roles.isPresent();
-        Object body = roles.isPresent() ? Map.of("roles", roles.get()) : Map.of("waits", waitsFor);
-        send(exchange, ready && !all ? 503 : 200, "application/json", JSON.writeValueAsBytes(body));
+        Optional<Node> running = node;
+        Optional<SortedMap<String, Health.RoleHealth>> roles = running.map(Node::readiness);
+        List<Health.Problem> problems = running.map(Node::problems).orElse(List.of());
+        Health.Status status =
+                roles.map(found -> Health.Status.of(found, problems)).orElse(Health.Status.UNAVAILABLE);
+        Map<String, Object> body = new LinkedHashMap<>();
+        body.put("status", status);
+        body.put("problems", problems);
+        roles.ifPresentOrElse(found -> body.put("roles", found), () -> body.put("waits", waitsFor));
+        boolean fails = ready && status == Health.Status.UNAVAILABLE;
+        send(exchange, fails ? 503 : 200, "application/json", Json.MAPPER.writeValueAsBytes(body));
     }
 
     private void metrics(HttpExchange exchange) throws IOException {

@@ -69,7 +69,7 @@ final class ControlRole {
     /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
     void startEarlyApi() throws IOException {
         api = new EarlyApi(
-                        health::health,
+                        health,
                         node.resources().meters(),
                         Files.readString(node.pki().caCertificate()),
                         new Secrets(new SecureRandom()),
@@ -98,7 +98,7 @@ final class ControlRole {
                         catalog,
                         databases,
                         new Secrets(new SecureRandom()),
-                        health::health,
+                        health,
                         node.resources().meters(),
                         this::gatewayAddress,
                         Files.readString(node.pki().caCertificate()),

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -79,7 +80,7 @@ public final class Node {
         this.journal = journal;
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
-        this.health = new NodeHealth(context, discovery, safekeepers);
+        this.health = new NodeHealth(context, discovery, safekeepers, drain);
         this.gateway = new GatewayRole(context, processGateway);
         this.control = new ControlRole(context, health);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
@@ -153,6 +154,7 @@ public final class Node {
         boolean tls = settings.member().tls().isPresent();
         watchControlNodes();
         discovery.start();
+        health.start(new NodeList(system));
         if (tls) {
             startCertificateRenewal();
         }
@@ -278,7 +280,7 @@ public final class Node {
 
     /** The health of each of the node's roles. */
     public SortedMap<String, Health.RoleHealth> health() {
-        return health.health();
+        return health.roles();
     }
 
     /**
@@ -287,6 +289,11 @@ public final class Node {
      */
     public SortedMap<String, Health.RoleHealth> readiness() {
         return health.readiness();
+    }
+
+    /** What is wrong: on a control node in the whole cluster, and otherwise on this node. */
+    public List<Health.Problem> problems() {
+        return health.problems();
     }
 
     /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has removed this node. */

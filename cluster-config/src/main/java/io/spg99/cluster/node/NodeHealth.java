@@ -1,9 +1,15 @@
 package io.spg99.cluster.node;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.http.ClusterFigures;
+import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -13,21 +19,37 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 
 /** Answers the health and readiness checks of a node, role by role. No check waits for another process. */
-final class NodeHealth {
+final class NodeHealth implements Health {
 
     private static final Duration CATALOG_PING_INTERVAL = Duration.ofSeconds(5);
 
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final SafekeeperRole ownSafekeepers;
+    private final Drain drain;
+    private final HealthChecks checks;
 
     /** The result of the latest ping; false until the first one succeeds. */
     private volatile boolean catalogAnswers;
 
-    NodeHealth(NodeContext node, StorageDiscovery discovery, SafekeeperRole ownSafekeepers) {
+    NodeHealth(NodeContext node, StorageDiscovery discovery, SafekeeperRole ownSafekeepers, Drain drain) {
         this.node = node;
         this.discovery = discovery;
         this.ownSafekeepers = ownSafekeepers;
+        this.drain = drain;
+        this.checks = new HealthChecks(node, discovery, ownSafekeepers, drain);
+    }
+
+    /** Starts the periodic checks. They need neither the catalog nor object storage. */
+    void start(ClusterNodes nodes) throws IOException {
+        MeterRegistry meters = node.resources().meters();
+        Gauge.builder("spg99.node.ready", () -> Status.of(readiness(), List.of()) == Status.READY ? 1 : 0)
+                .description("1 while all roles of this node are ready, otherwise 0")
+                .register(meters);
+        Gauge.builder("spg99.safekeepers.reachable", () -> discovery.safekeepers().reachable().size())
+                .description("The Safekeepers that this node can reach")
+                .register(meters);
+        checks.start(nodes);
     }
 
     /** Pings the catalog now, and then periodically until the node stops. */
@@ -43,10 +65,21 @@ final class NodeHealth {
         catalog.ping().whenComplete((done, failure) -> catalogAnswers = failure == null);
     }
 
-    SortedMap<String, Health.RoleHealth> health() {
+    @Override
+    public List<Problem> problems() {
+        return checks.problems();
+    }
+
+    @Override
+    public ClusterFigures figures() {
+        return checks.figures();
+    }
+
+    @Override
+    public SortedMap<String, RoleHealth> roles() {
         boolean up = Cluster.get(node.system()).selfMember().status().equals(MemberStatus.up());
         String membership = up ? "member of the cluster" : "not a member of the cluster yet";
-        SortedMap<String, Health.RoleHealth> roles = new TreeMap<>();
+        SortedMap<String, RoleHealth> roles = new TreeMap<>();
         for (Role role : Role.values()) {
             // Every node depends on the Safekeepers, so every node reports on them, wherever they run.
             if (!node.settings().has(role) && role != Role.SAFEKEEPER) {
@@ -56,35 +89,46 @@ final class NodeHealth {
                     role.word(),
                     switch (role) {
                         case CONTROL -> catalogHealth();
-                        case COMPUTE, GATEWAY, PAGESERVER, GENERATION -> new Health.RoleHealth(true, up, membership);
+                        case COMPUTE, GATEWAY, PAGESERVER, GENERATION -> new RoleHealth(true, up, membership);
                         case SAFEKEEPER -> safekeeperHealth();
                     });
+        }
+        if (drain.reasons().contains(Drain.Reason.STOPPING)) {
+            roles.replaceAll((role, health) -> notReady(health, "the node is stopping"));
         }
         return roles;
     }
 
-    private Health.RoleHealth catalogHealth() {
-        return new Health.RoleHealth(
+    private RoleHealth catalogHealth() {
+        return new RoleHealth(
                 true, catalogAnswers, catalogAnswers ? "the catalog answers" : "the catalog does not answer");
     }
 
-    private Health.RoleHealth safekeeperHealth() {
+    private RoleHealth safekeeperHealth() {
         int reachable = discovery.safekeepers().reachable().size();
         String count = reachable + " of " + SafekeeperId.ALL.size() + " Safekeepers reachable";
         String detail = Stream.concat(Stream.of(count), discovery.safekeeperNotices().stream())
                 .collect(Collectors.joining("; "));
-        return new Health.RoleHealth(true, reachable >= SafekeeperId.QUORUM, detail);
+        return new RoleHealth(true, reachable >= SafekeeperId.QUORUM, detail);
     }
 
-    /** Like {@link #health}, but not ready while one of this node's Safekeepers is catching up. */
-    SortedMap<String, Health.RoleHealth> readiness() {
-        SortedMap<String, Health.RoleHealth> roles = health();
+    /**
+     * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up, or while the node cannot
+     * run databases. Neither keeps its API from working.
+     */
+    SortedMap<String, RoleHealth> readiness() {
+        SortedMap<String, RoleHealth> roles = roles();
         for (SafekeeperId id : ownSafekeepers.catchingUp()) {
             roles.computeIfPresent(
-                    Role.SAFEKEEPER.word(),
-                    (role, all) -> new Health.RoleHealth(
-                            all.live(), false, all.detail() + "; " + id + " has not caught up with all writers yet"));
+                    Role.SAFEKEEPER.word(), (role, all) -> notReady(all, id + " has not caught up with all writers yet"));
         }
+        checks.unfit()
+                .ifPresent(why -> roles.computeIfPresent(
+                        Role.COMPUTE.word(), (role, compute) -> notReady(compute, "gets no databases, because " + why)));
         return roles;
+    }
+
+    private static RoleHealth notReady(RoleHealth health, String why) {
+        return new RoleHealth(health.live(), false, health.detail() + "; " + why);
     }
 }

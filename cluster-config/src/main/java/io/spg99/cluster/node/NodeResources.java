@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.cluster.health.RequestOutcomes;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
@@ -57,6 +58,7 @@ final class NodeResources implements AutoCloseable {
 
     private final PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final ExecutorService blocking = blockingThreads();
+    private final RequestOutcomes requests = new RequestOutcomes();
 
     /** {@link #close} closes these in this order. */
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
@@ -98,7 +100,7 @@ final class NodeResources implements AutoCloseable {
             throws IOException {
         PostgresBinaries binaries =
                 Computes.postgres(config, unpacked::join, settings.postgres().resolve("binaries"), user);
-        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters);
+        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
@@ -165,6 +167,11 @@ final class NodeResources implements AutoCloseable {
 
     PrometheusMeterRegistry meters() {
         return meters;
+    }
+
+    /** How the requests to the bucket have ended. */
+    RequestOutcomes requests() {
+        return requests;
     }
 
     /** The threads for work that blocks. */

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.RequestObserver;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
@@ -38,19 +39,20 @@ public final class ObjectStorage {
 
     /** For a process that serves no metrics. */
     public static ObjectStore open(Config root, Path directory) throws IOException {
-        return open(root, directory, new CompositeMeterRegistry());
+        return open(root, directory, new CompositeMeterRegistry(), RequestObserver.NONE);
     }
 
     /**
      * @param directory where a local one is
      * @param meters    gets the metrics of a bucket's requests
+     * @param observer  is told of them too
      * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
      */
-    static ObjectStore open(Config root, Path directory, MeterRegistry meters) throws IOException {
+    static ObjectStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer) throws IOException {
         requireValid(root);
         return isLocal(root)
                 ? new LocalObjectStore(directory)
-                : openS3(s3(root.getConfig("spg99.object-storage.s3")), meters);
+                : openS3(s3(root.getConfig("spg99.object-storage.s3")), new ObjectStorageMetrics(meters).and(observer));
     }
 
     /** Opening it writes nothing, so that read-only credentials are enough. */
@@ -78,8 +80,8 @@ public final class ObjectStorage {
         }
     }
 
-    private static S3ObjectStore openS3(S3Settings settings, MeterRegistry meters) throws IOException {
-        S3ObjectStore store = new S3ObjectStore(settings, new ObjectStorageMetrics(meters));
+    private static S3ObjectStore openS3(S3Settings settings, RequestObserver observer) throws IOException {
+        S3ObjectStore store = new S3ObjectStore(settings, observer);
         try {
             store.requireConditionalWrites();
             return store;

@@ -7,17 +7,25 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Starts the Safekeepers that run on this node, and knows which of them have not caught up yet. */
+/** Starts the Safekeepers that run on this node, and knows which of them are catching up or failing. */
 final class SafekeeperRole {
+
+    /** A timeline on a full disk is reopened and fails again, so a failure counts for some time. */
+    private static final Duration FAILURE_COUNTS = Duration.ofSeconds(10);
 
     private final NodeContext node;
 
     /** Each Safekeeper removes itself, on an actor's thread. */
     private final Set<SafekeeperId> catchingUp = ConcurrentHashMap.newKeySet();
+
+    /** By ID, the {@link System#nanoTime} of the latest failure of a Safekeeper's disk. */
+    private final Map<String, Long> failures = new ConcurrentHashMap<>();
 
     SafekeeperRole(NodeContext node) {
         this.node = node;
@@ -41,8 +49,14 @@ final class SafekeeperRole {
                     node.config().getBytes(SafekeeperSettings.MAX_WAL),
                     node.config().getBoolean(SafekeeperSettings.AT_ONCE));
             catchingUp.add(id);
-            node.spawn(Safekeeper.create(safekeeper, () -> catchingUp.remove(id)), "safekeeper-" + name);
+            node.spawn(Safekeeper.create(safekeeper, () -> catchingUp.remove(id), () -> failures.put(name, System.nanoTime())), "safekeeper-" + name);
         }
+    }
+
+    /** The IDs of this node's Safekeepers whose disk has failed lately. */
+    List<String> failing() {
+        failures.values().removeIf(at -> System.nanoTime() - at > FAILURE_COUNTS.toNanos());
+        return List.copyOf(failures.keySet());
     }
 
     /** This node's Safekeepers that do not yet follow all the writers that the other Safekeepers follow. */

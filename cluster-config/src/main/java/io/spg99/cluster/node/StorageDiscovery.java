@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.safekeeper.StoreReport;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,10 @@ final class StorageDiscovery {
     /** Completes when two Safekeepers are reachable for the first time. */
     CompletableFuture<Void> quorum() {
         return quorum;
+    }
+
+    List<StoreReport> storeReports() {
+        return reports.fresh();
     }
 
     /** Says, for operators, which Safekeepers are being refilled or are waiting for something. */

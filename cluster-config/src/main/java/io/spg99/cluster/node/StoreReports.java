@@ -43,7 +43,8 @@ final class StoreReports {
         });
     }
 
-    private List<StoreReport> fresh() {
+    /** The newest first. */
+    List<StoreReport> fresh() {
         long now = System.nanoTime();
         reports.values().removeIf(said -> now - said.at() > FRESH.toNanos());
         return reports.values().stream()

@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.RequestObserver;
 import io.spg99.storage.object.S3ObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,7 +62,7 @@ class ObjectStorageTest {
                          access-key = key, secret-key = secret }""".formatted(server.getAddress().getPort()));
             PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             try (S3ObjectStore store =
-                    assertInstanceOf(S3ObjectStore.class, ObjectStorage.open(config, directory, meters))) {
+                    assertInstanceOf(S3ObjectStore.class, ObjectStorage.open(config, directory, meters, RequestObserver.NONE))) {
                 assertEquals(false, store.exists("timelines/x"));
             }
             String metrics = meters.scrape();

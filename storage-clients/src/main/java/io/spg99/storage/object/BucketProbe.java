@@ -11,8 +11,11 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;
 import javax.net.ssl.SSLException;
+import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Tries a bucket with short time limits, and explains a failure. It repeats no text of the server but error codes. */
@@ -35,8 +38,39 @@ public final class BucketProbe implements AutoCloseable {
 
     /** @param limit for each call, with its retries */
     public BucketProbe(S3Settings settings, Duration limit) {
+        this(settings, RequestObserver.NONE, limit);
+    }
+
+    public BucketProbe(S3Settings settings, RequestObserver observer, Duration limit) {
         this.settings = settings;
-        this.store = new S3ObjectStore(settings, limit, limit);
+        this.store = new S3ObjectStore(settings, observer, limit, limit);
+    }
+
+    /**
+     * Reads an object that does not exist. That is the cheapest request whose answer tells a missing bucket and wrong
+     * credentials from a working bucket.
+     */
+    public Optional<Fault> readMissing() {
+        try {
+            store.readAtMost(new ObjectRange("probe/missing", 0, 1));
+            return Optional.empty();
+        } catch (IOException e) {
+            return e.getCause() instanceof NoSuchKeyException ? Optional.empty() : Optional.of(explain("read", e));
+        }
+    }
+
+    /** Always uses the same key, so that repeated calls leave at most one object if deletions fail. */
+    public Optional<Fault> writeAndDelete() {
+        String key = "probe/health";
+        String action = "write";
+        try {
+            store.putIfAbsent(key, CONTENT);
+            action = "delete";
+            store.delete(key);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(explain(action, e));
+        }
     }
 
     /** Lists one key. It writes nothing. */
@@ -113,8 +147,9 @@ public final class BucketProbe implements AutoCloseable {
             }
             last = cause;
         }
+        boolean timedOut = last instanceof ApiCallTimeoutException || last instanceof ApiCallAttemptTimeoutException;
         return new Fault(
-                "the request to %s failed: %s".formatted(server, last.getMessage()),
+                "the request to %s failed: %s".formatted(server, timedOut ? "no answer in time" : last.getMessage()),
                 "check %sendpoint, the firewall, and that the server runs".formatted(S3));
     }
 

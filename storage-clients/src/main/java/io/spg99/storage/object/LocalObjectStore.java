@@ -57,6 +57,11 @@ public final class LocalObjectStore implements ObjectStore {
         return new LocalObjectStore(root.toAbsolutePath().normalize(), TEMPORARY);
     }
 
+    /** Whether the directory is still in its place and may be written. It writes nothing. */
+    public boolean isUsable() {
+        return Files.isDirectory(temporary) && Files.isWritable(temporary);
+    }
+
     private void removeAbandoned() throws IOException {
         List<Path> found;
         try (Stream<Path> files = Files.list(temporary)) {

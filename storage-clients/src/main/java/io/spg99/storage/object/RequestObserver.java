@@ -33,4 +33,12 @@ public interface RequestObserver {
      * @param latency until the response began
      */
     void ended(Operation operation, Outcome outcome, long bytes, Duration latency);
+
+    /** Returns an observer that tells both. */
+    default RequestObserver and(RequestObserver other) {
+        return (operation, outcome, bytes, latency) -> {
+            ended(operation, outcome, bytes, latency);
+            other.ended(operation, outcome, bytes, latency);
+        };
+    }
 }

@@ -108,7 +108,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         this(settings, RequestObserver.NONE, attemptLimit, callLimit);
     }
 
-    private S3ObjectStore(S3Settings settings, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
+    S3ObjectStore(S3Settings settings, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
         this.bucket = settings.bucket();
         this.prefix = settings.prefix().isEmpty() ? "" : settings.prefix() + "/";
         this.attemptLimit = attemptLimit;

@@ -63,7 +63,8 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             StoreSeat.SeatOf seat,
             WalServer server,
             Map<TimelineId, ServedTimeline> served,
-            Sleepers sleepers) {
+            Sleepers sleepers,
+ Runnable diskFailed) {
 
         WalSource source() {
             return new WalSource(
@@ -92,6 +93,12 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     /** @param caughtUp run once, when it has its seat and follows the writers that the others follow; must not block */
     public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings, Runnable caughtUp)
             throws IOException {
+        return create(settings, caughtUp, () -> {});
+    }
+
+    /** @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block */
+    public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed)
+            throws IOException {
         SafekeeperStore store = SafekeeperStore.open(settings.directory());
         try {
             Map<TimelineId, ServedTimeline> served = new ConcurrentHashMap<>();
@@ -115,7 +122,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                             return sleepers.open(timeline);
                         }
                     });
-            Parts parts = new Parts(settings, store, seat, server, served, sleepers);
+            Parts parts = new Parts(settings, store, seat, server, served, sleepers, diskFailed);
             return Behaviors.setup(context -> new Safekeeper(context, parts, known, caughtUp));
         } catch (IOException | RuntimeException e) {
             store.close();

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class SafekeeperTimeline extends AbstractBehavior<TimelineProtocol.Message> {
 
     private final TimelineProtocol protocol;
+    private final Runnable diskFailed;
 
     static Behavior<TimelineProtocol.Message> create(TimelineId timeline, Safekeeper.Parts parts) {
         return Behaviors.setup(
@@ -32,6 +33,7 @@ final class SafekeeperTimeline extends AbstractBehavior<TimelineProtocol.Message
             TimelineId timeline,
             Safekeeper.Parts parts) {
         super(context);
+        this.diskFailed = parts.diskFailed();
         this.protocol = new TimelineProtocol(
                 timeline,
                 new TimelineProtocol.World(
@@ -77,7 +79,11 @@ final class SafekeeperTimeline extends AbstractBehavior<TimelineProtocol.Message
     }
 
     private Behavior<TimelineProtocol.Message> onMessage(TimelineProtocol.Message message) {
-        return protocol.onMessage(message) ? this : Behaviors.stopped();
+        boolean isNeeded = protocol.onMessage(message);
+        if (protocol.hasFailed()) {
+            diskFailed.run();
+        }
+        return isNeeded ? this : Behaviors.stopped();
     }
 
     private Behavior<TimelineProtocol.Message> onPostStop() {

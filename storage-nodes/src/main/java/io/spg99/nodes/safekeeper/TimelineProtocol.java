@@ -179,6 +179,11 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         return true;
     }
 
+    /** Whether the disk has failed and was not reopened yet. */
+    boolean hasFailed() {
+        return failure != null;
+    }
+
     private void onCommand(SafekeeperCommand command) {
         act(command);
         noteUse();

@@ -1,0 +1,80 @@
+package io.spg99.cluster.health;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.pki.OperatorCertificate;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.storage.tls.IdentityKeys;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads when the certificates of a node expire. It reads the files each time, because they are replaced at run time. */
+public final class Certificates {
+
+    static final String CA = "ca";
+    static final String OPERATOR = "operator";
+
+    private final Path pki;
+    private final List<String> names;
+    private final Optional<Config> settings;
+
+    /** Like the Gateway's, it keeps the last usable certificate while the files are broken. */
+    private Optional<OperatorCertificate> operators = Optional.empty();
+
+    /**
+     * @param names    of the files in {@code pki} that the node uses, without the CA
+     * @param settings present if the node serves clients, and so shows the certificate of {@code spg99.tls}
+     */
+    public Certificates(Path pki, Collection<String> names, Optional<Config> settings) {
+        this.pki = pki;
+        this.names = List.copyOf(names);
+        this.settings = settings;
+    }
+
+    /** Blocks. It leaves out a file that cannot be read, because the node goes on with what it has loaded. */
+    List<CertificateFigures> read() {
+        List<CertificateFigures> found = new ArrayList<>();
+        firstEnd(CA, chain(pki.resolve(PlatformPki.CA))).ifPresent(found::add);
+        for (String name : names) {
+            firstEnd(name, chain(PlatformPki.files(pki, name).certificate())).ifPresent(found::add);
+        }
+        firstEnd(OPERATOR, operatorsChain()).ifPresent(found::add);
+        return List.copyOf(found);
+    }
+
+    private static Optional<CertificateFigures> firstEnd(String name, List<? extends Certificate> certificates) {
+        return certificates.stream()
+                .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .map(end -> new CertificateFigures(name, end));
+    }
+
+    private static List<X509Certificate> chain(Path file) {
+        try {
+            return IdentityKeys.certificates(file);
+        } catch (IOException | GeneralSecurityException e) {
+            return List.of();
+        }
+    }
+
+    private List<Certificate> operatorsChain() {
+        try {
+            if (operators.isEmpty() && settings.isPresent()) {
+                operators = OperatorCertificate.of(settings.get());
+            }
+            return operators
+                    .map(own -> List.of(own.refresh().getCertificateChain()))
+                    .orElse(List.of());
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.spg99.cluster.health;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.spg99.lifecycle.http.ClusterFigures;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.http.Health.Problem;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Holds the latest result of a control node's {@link HealthCollector}, for the API and as metrics. */
+public final class ClusterHealth {
+
+    /** Each has a series even if no node is in it, so that a rule can compare it with 0. */
+    private static final List<String> STATES =
+            List.of("joining", "up", "draining", "drained", "leaving", "stopped", "unreachable", "down");
+
+    private final LabelledGauges problemGauges;
+    private final LabelledGauges nodeGauges;
+
+    private volatile List<Problem> problems = List.of();
+    private volatile ClusterFigures figures = ClusterFigures.NONE;
+
+    public ClusterHealth(MeterRegistry meters) {
+        problemGauges = new LabelledGauges(MultiGauge.builder("spg99.health.problems")
+                .description("1 while this node has a problem of this kind")
+                .register(meters));
+        nodeGauges = new LabelledGauges(MultiGauge.builder("spg99.cluster.nodes")
+                .description("The nodes in this state")
+                .register(meters));
+    }
+
+    public List<Problem> problems() {
+        return problems;
+    }
+
+    public ClusterFigures figures() {
+        return figures;
+    }
+
+    void publish(List<Problem> found, ClusterFigures measured, List<ClusterNode> nodes) {
+        Map<Tags, Integer> kinds = new HashMap<>();
+        found.forEach(problem ->
+                kinds.put(Tags.of("kind", problem.kind().word(), "node", Objects.toString(problem.node(), "")), 1));
+        problemGauges.set(kinds);
+        Map<Tags, Integer> states = new HashMap<>();
+        STATES.forEach(state -> states.put(Tags.of("state", state), 0));
+        nodes.forEach(node -> states.merge(Tags.of("state", node.state()), 1, Integer::sum));
+        nodeGauges.set(states);
+        figures = measured;
+        problems = found;
+    }
+}

@@ -1,0 +1,23 @@
+package io.spg99.cluster.health;
+
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.storage.safekeeper.StoreReport;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What a control node knows without the nodes' reports. An address is the {@code host:port} of a member.
+ *
+ * @param nodes       all nodes, also stopped and lost ones
+ * @param members     the UIDs of the current members
+ * @param safekeepers the address of each reachable Safekeeper, by its ID
+ * @param stores      what the Safekeepers have lately said about their data directories
+ * @param pageservers the addresses of the reachable Pageservers
+ */
+public record ClusterView(
+        List<ClusterNode> nodes,
+        Set<Long> members,
+        Map<String, String> safekeepers,
+        List<StoreReport> stores,
+        Set<String> pageservers) {}

@@ -1,0 +1,82 @@
+package io.spg99.cluster.health;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds and measures the file systems of a node. All methods block.
+ *
+ * @param postgres the directory of PostgreSQL's files, which can be outside the data directory
+ */
+public record Disks(Path data, Path postgres) {
+
+    private static final String DATA = "data";
+    private static final String POSTGRES = "postgres";
+    private static final List<String> PARTS = List.of(DATA, "safekeepers", POSTGRES, "objects", "page-cache", "logs");
+
+    /** @param name of the first part of the data directory that is on this file system */
+    public record Mount(String name, Path directory) {}
+
+    /** Returns each file system once. */
+    public List<Mount> mounts() {
+        List<Mount> mounts = new ArrayList<>();
+        Set<Object> devices = new HashSet<>();
+        for (String part : PARTS) {
+            Path directory = existing(switch (part) {
+                case DATA -> data;
+                case POSTGRES -> postgres;
+                default -> data.resolve(part);
+            });
+            if (device(directory).filter(devices::add).isPresent()) {
+                mounts.add(new Mount(part, directory));
+            }
+        }
+        return mounts;
+    }
+
+    /** Leaves out a file system that reports no size, as some network file systems do. */
+    List<NodeReport.Disk> measure() {
+        Optional<Object> ofPostgres = device(existing(postgres));
+        return mounts().stream()
+                .map(mount -> {
+                    File directory = mount.directory().toFile();
+                    return new NodeReport.Disk(
+                            mount.name(),
+                            directory.getTotalSpace(),
+                            directory.getUsableSpace(),
+                            Files.isWritable(mount.directory()),
+                            device(mount.directory()).equals(ofPostgres));
+                })
+                .filter(disk -> disk.totalBytes() > 0)
+                .toList();
+    }
+
+    /** A directory that does not exist yet will be on the disk of its nearest ancestor. */
+    public static Path existing(Path directory) {
+        Path parent = directory.getParent();
+        return parent == null || Files.exists(directory) ? directory : existing(parent);
+    }
+
+    /** Empty if the directory has just been removed. */
+    private static Optional<Object> device(Path directory) {
+        try {
+            return Optional.of(Files.getAttribute(directory, "unix:dev"));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    static String size(long bytes) {
+        return bytes < 1L << 30
+                ? (bytes >> 20) + " MiB"
+                : String.format(Locale.ROOT, "%.1f GiB", (double) bytes / (1L << 30));
+    }
+}

@@ -1,0 +1,59 @@
+package io.spg99.cluster.health;
+
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+
+/** Runs on every node, and sends each report to the {@link HealthCollector}s. The next report replaces a lost one. */
+public final class HealthReporter {
+
+    public sealed interface Message {}
+
+    public record Examined(NodeReport report) implements Message {}
+
+    record OthersUseObjectStorage() implements Message, HealthMessage {}
+
+    private record Collectors(Set<ActorRef<HealthCollector.Report>> all) implements Message {}
+
+    private final ActorContext<Message> context;
+    private final Runnable othersUseObjectStorage;
+
+    private HealthReporter(ActorContext<Message> context, Runnable othersUseObjectStorage) {
+        this.context = context;
+        this.othersUseObjectStorage = othersUseObjectStorage;
+    }
+
+    /** @param othersUseObjectStorage is run for each such answer of a collector; it must not block */
+    public static Behavior<Message> create(Runnable othersUseObjectStorage) {
+        return Behaviors.setup(context -> {
+            ActorRef<Receptionist.Listing> listings = context.messageAdapter(
+                    Receptionist.Listing.class,
+                    listing -> new Collectors(Set.copyOf(listing.getServiceInstances(HealthCollector.KEY))));
+            context.getSystem().receptionist().tell(Receptionist.subscribe(HealthCollector.KEY, listings));
+            return new HealthReporter(context, othersUseObjectStorage).with(Set.of(), Optional.empty());
+        });
+    }
+
+    private Behavior<Message> with(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {
+        return Behaviors.receiveMessage(message -> switch (message) {
+            case Examined examined -> send(collectors, Optional.of(examined.report()));
+            case Collectors changed -> send(changed.all(), latest);
+            case OthersUseObjectStorage answer -> onAnswer();
+        });
+    }
+
+    private Behavior<Message> send(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {
+        latest.map(report -> new HealthCollector.Report(report, context.getSelf().narrow()))
+                .ifPresent(report -> collectors.forEach(collector -> collector.tell(report)));
+        return with(collectors, latest);
+    }
+
+    private Behavior<Message> onAnswer() {
+        othersUseObjectStorage.run();
+        return Behaviors.same();
+    }
+}

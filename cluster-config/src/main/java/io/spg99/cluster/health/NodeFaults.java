@@ -1,0 +1,81 @@
+package io.spg99.cluster.health;
+
+import io.spg99.compute.log.ShownText;
+import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.object.BucketProbe;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/** Judges a node's own measurements, and puts into words what is wrong. */
+record NodeFaults(String node, HealthSettings settings) {
+
+    Optional<Fault> of(NodeReport.Disk disk) {
+        if (!disk.isWritable()) {
+            return Optional.of(new Fault(
+                    Kind.DISK,
+                    node,
+                    disk.name(),
+                    "the %s disk of %s cannot be written".formatted(disk.name(), node),
+                    "check the directory's permissions, and whether the kernel has made the file system read-only"));
+        }
+        if (disk.freeBytes() >= settings.diskNearlyFull().on(disk)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Fault(
+                Kind.DISK,
+                node,
+                disk.name(),
+                "the %s disk of %s is nearly full: %s of %s are free"
+                        .formatted(disk.name(), node, Disks.size(disk.freeBytes()), Disks.size(disk.totalBytes())),
+                "free some space, or enlarge the disk"));
+    }
+
+    Optional<Fault> of(CertificateFigures certificate, Instant now) {
+        Instant end = certificate.expiresAt();
+        if (now.plus(settings.certificateWarning()).isBefore(end)) {
+            return Optional.empty();
+        }
+        String fix = switch (certificate.name()) {
+            case Certificates.CA -> "replace the platform's CA with 'spg99 rotate ca'";
+            case Certificates.OPERATOR -> "replace the files of spg99.tls; the node loads them without a restart";
+            default -> "restart the node, which renews it; after its end, run 'spg99 join' there again";
+        };
+        return Optional.of(new Fault(
+                Kind.CERTIFICATE,
+                node,
+                certificate.name(),
+                "the %s certificate of %s %s at %s"
+                        .formatted(
+                                certificate.name(),
+                                node,
+                                now.isAfter(end) ? "expired" : "expires",
+                                end.truncatedTo(ChronoUnit.SECONDS)),
+                fix));
+    }
+
+    /** The cause can quote an error code of the server, so its length and characters are limited. */
+    Fault of(BucketProbe.Fault fault) {
+        return new Fault(
+                Kind.OBJECT_STORAGE,
+                node,
+                "",
+                "object storage fails on %s: %s".formatted(node, quoted(fault.cause())),
+                quoted(fault.fix()));
+    }
+
+    private static String quoted(String text) {
+        return ShownText.shortened(ShownText.harmless(text), 400);
+    }
+
+    /** The cause stays in the log, because it can contain the ID of the system database's timeline. */
+    Fault ofFailingSafekeeper(String id) {
+        return new Fault(
+                Kind.SAFEKEEPER,
+                node,
+                id,
+                "Safekeeper %s on %s cannot read or write the WAL of at least one database".formatted(id, node),
+                "check its disk, and search the node's log for 'will be reopened later'");
+    }
+}

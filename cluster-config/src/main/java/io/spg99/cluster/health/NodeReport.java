@@ -1,0 +1,44 @@
+package io.spg99.cluster.health;
+
+import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The result of one {@link SelfCheck}. Nodes of different versions exchange it, so fields can only be added.
+ *
+ * @param member      Pekko's UID of the node, which changes at each start
+ * @param safekeepers the IDs of the Safekeepers that run on the node
+ * @param faults      what is wrong by the node's own thresholds
+ */
+public record NodeReport(
+        String name,
+        long member,
+        Load load,
+        int databases,
+        Storage objectStorage,
+        List<Disk> disks,
+        List<CertificateFigures> certificates,
+        List<String> safekeepers,
+        Lag lag,
+        List<Fault> faults) {
+
+    /** @param cpu from 0 to 1 */
+    public record Load(int cpus, double cpu, long memoryBytes, long memoryUsedBytes) {}
+
+    /** @param hasPostgres whether the node's PostgreSQL servers keep their files on it */
+    public record Disk(String name, long totalBytes, long freeBytes, boolean isWritable, boolean hasPostgres) {}
+
+    /** The largest values among the databases that are awake on the node. */
+    public record Lag(Map<String, Long> safekeeperBytes, long snapshotBytes, double archiveSeconds) {}
+
+    /** How object storage works for the node. */
+    public enum Storage {
+        /** The node does not use it, or has not tried it yet. */
+        UNKNOWN,
+        OK,
+        /** Only writes fail. A compute can still run databases, because it reads from the bucket and commits elsewhere. */
+        UNWRITABLE,
+        UNREADABLE
+    }
+}

@@ -1,0 +1,140 @@
+package io.spg99.cluster.health;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Examines this node every few seconds. It has threads of its own, because the node's other threads may all be waiting
+ * for the very disk or bucket that has failed.
+ */
+public final class SelfCheck implements AutoCloseable {
+
+    static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    private static final Duration STORAGE_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(SelfCheck.class);
+
+    /**
+     * The node that is examined.
+     *
+     * @param member             see {@link NodeReport#member}
+     * @param objectStorage      present if the node uses it
+     * @param failingSafekeepers those of {@code safekeepers} whose disk has failed lately
+     */
+    public record Subject(
+            String name,
+            long member,
+            Disks disks,
+            Certificates certificates,
+            Optional<ObjectStorageWatch> objectStorage,
+            List<String> safekeepers,
+            Supplier<List<String>> failingSafekeepers,
+            IntSupplier databases) {}
+
+    /** @param unfit why the node cannot run databases; empty if it can */
+    public record Result(NodeReport report, Optional<String> unfit) {}
+
+    private final Subject node;
+    private final NodeFaults judge;
+    private final Fitness fitness;
+    private final NodeGauges gauges;
+    private final MachineLoad load = new MachineLoad(Path.of("/proc"));
+    private final ScheduledExecutorService examining = thread("self-check");
+    private final ScheduledExecutorService probing = thread("object-storage-probe");
+
+    public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters) {
+        this.node = node;
+        this.judge = new NodeFaults(node.name(), settings);
+        this.fitness = new Fitness(settings);
+        this.gauges = new NodeGauges(meters);
+        node.objectStorage().ifPresent(gauges::watch);
+    }
+
+    private static ScheduledExecutorService thread(String name) {
+        return Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name(name).factory());
+    }
+
+    /** @param results is called on one thread, after each examination */
+    public void start(Consumer<Result> results) {
+        Runnable examine = logged(() -> results.accept(examine(Instant.now())));
+        repeat(examining, INTERVAL, examine);
+        node.objectStorage()
+                .ifPresent(storage -> repeat(probing, STORAGE_INTERVAL, logged(() -> {
+                    if (storage.check()) {
+                        examining.execute(examine);
+                    }
+                })));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The task logs its failures, and ends with the thread.
+    private static void repeat(ScheduledExecutorService thread, Duration interval, Runnable task) {
+        thread.scheduleWithFixedDelay(task, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** An exception would end the repetition of the task. */
+    private Runnable logged(Runnable task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                if (!examining.isShutdown()) {
+                    LOG.warn("a health check of this node failed: {}", e.toString());
+                }
+            }
+        };
+    }
+
+    /** Takes a control node's answer to a report that object storage fails here. */
+    public void othersUseObjectStorage() {
+        fitness.othersUseObjectStorage(Instant.now());
+    }
+
+    Result examine(Instant now) {
+        List<NodeReport.Disk> disks = node.disks().measure();
+        List<CertificateFigures> certificates = node.certificates().read();
+        ObjectStorageWatch.State storage =
+                node.objectStorage().map(ObjectStorageWatch::state).orElse(ObjectStorageWatch.State.UNKNOWN);
+        List<Fault> faults = new ArrayList<>();
+        node.failingSafekeepers().get().forEach(id -> faults.add(judge.ofFailingSafekeeper(id)));
+        storage.fault().map(judge::of).ifPresent(faults::add);
+        disks.forEach(disk -> judge.of(disk).ifPresent(faults::add));
+        certificates.forEach(certificate -> judge.of(certificate, now).ifPresent(faults::add));
+        NodeReport report = new NodeReport(
+                node.name(),
+                node.member(),
+                load.measure(),
+                node.databases().getAsInt(),
+                storage.storage(),
+                disks,
+                certificates,
+                node.safekeepers(),
+                gauges.lag(),
+                List.copyOf(faults));
+        gauges.show(report);
+        return new Result(report, fitness.judge(disks, storage, now));
+    }
+
+    /** Does not wait. A probe that is running ends within its time limit. */
+    @Override
+    public void close() {
+        examining.shutdown();
+        node.objectStorage().ifPresent(storage -> probing.execute(storage::close));
+        probing.shutdown();
+    }
+}

@@ -1,0 +1,167 @@
+package io.spg99.cluster.node;
+
+import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
+
+import io.spg99.cluster.health.Certificates;
+import io.spg99.cluster.health.ClusterHealth;
+import io.spg99.cluster.health.ClusterView;
+import io.spg99.cluster.health.Disks;
+import io.spg99.cluster.health.HealthCollector;
+import io.spg99.cluster.health.HealthReporter;
+import io.spg99.cluster.health.HealthSettings;
+import io.spg99.cluster.health.ObjectStorageWatch;
+import io.spg99.cluster.health.ProblemHistory;
+import io.spg99.cluster.health.SelfCheck;
+import io.spg99.cluster.health.StorageProbes;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.lifecycle.http.ClusterFigures;
+import io.spg99.lifecycle.http.ClusterNodes;
+import io.spg99.lifecycle.http.Health;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects the checks of {@code cluster.health} to this node, and keeps their results for {@link NodeHealth}. */
+final class HealthChecks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HealthChecks.class);
+
+    private final NodeContext node;
+    private final NodeSettings settings;
+    private final StorageDiscovery discovery;
+    private final SafekeeperRole safekeepers;
+    private final Drain drain;
+
+    /** Present on a control node. */
+    private final Optional<ClusterHealth> cluster;
+
+    /** The node's own problems; a control node has them in {@link #cluster} instead. */
+    private volatile ProblemHistory own = ProblemHistory.EMPTY;
+
+    private volatile Optional<String> unfit = Optional.empty();
+
+    HealthChecks(NodeContext node, StorageDiscovery discovery, SafekeeperRole safekeepers, Drain drain) {
+        this.node = node;
+        this.settings = node.settings();
+        this.discovery = discovery;
+        this.safekeepers = safekeepers;
+        this.drain = drain;
+        this.cluster = settings.has(Role.CONTROL)
+                ? Optional.of(new ClusterHealth(node.resources().meters()))
+                : Optional.empty();
+    }
+
+    /** The checks run until the ActorSystem has ended. */
+    void start(ClusterNodes nodes) throws IOException {
+        HealthSettings limits = HealthSettings.from(node.config());
+        cluster.ifPresent(result -> node.spawn(
+                HealthCollector.create(new HealthCollector.Ports(
+                        () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
+                "health-collector"));
+        SelfCheck check = new SelfCheck(subject(limits), limits, node.resources().meters());
+        ActorRef<HealthReporter.Message> reporter =
+                node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
+        check.start(result -> {
+            reporter.tell(new HealthReporter.Examined(result.report()));
+            onExamined(result);
+        });
+        node.system().getWhenTerminated().whenComplete((done, failure) -> check.close());
+    }
+
+    private void onExamined(SelfCheck.Result result) {
+        if (cluster.isEmpty()) {
+            ProblemHistory next = own.next(result.report().faults(), Instant.now());
+            next.logChanges(own, LOG);
+            own = next;
+        }
+        if (settings.has(Role.COMPUTE) && !result.unfit().equals(unfit)) {
+            unfit = result.unfit();
+            unfit.ifPresentOrElse(
+                    why -> LOG.warn("this node takes no new databases, because {}", why),
+                    () -> LOG.info("this node can run databases again"));
+            drain.set(Drain.Reason.UNFIT, unfit.isPresent());
+        }
+    }
+
+    /** A control node knows the problems of the whole cluster, and any other node only its own. */
+    List<Health.Problem> problems() {
+        return cluster.map(ClusterHealth::problems).orElseGet(() -> own.problems());
+    }
+
+    ClusterFigures figures() {
+        return cluster.map(ClusterHealth::figures).orElse(ClusterFigures.NONE);
+    }
+
+    /** Why this compute node cannot run databases; empty if it can. */
+    Optional<String> unfit() {
+        return unfit;
+    }
+
+    private SelfCheck.Subject subject(HealthSettings limits) throws IOException {
+        return new SelfCheck.Subject(
+                settings.name(),
+                Cluster.get(node.system()).selfMember().uniqueAddress().longUid(),
+                new Disks(settings.data(), settings.postgres()),
+                certificates(),
+                objectStorage(limits),
+                settings.has(Role.SAFEKEEPER) ? settings.safekeepers() : List.of(),
+                safekeepers::failing,
+                drain::databases);
+    }
+
+    private Certificates certificates() {
+        boolean servesClients = settings.has(Role.GATEWAY) || settings.has(Role.CONTROL);
+        Set<String> names = new TreeSet<>(RoleIdentities.names(settings.member().roles()));
+        if (servesClients) {
+            names.add(PlatformPki.GATEWAY_SERVER);
+        }
+        return new Certificates(
+                Objects.requireNonNull(node.pki().caCertificate().getParent()),
+                names,
+                servesClients ? Optional.of(node.config()) : Optional.empty());
+    }
+
+    private Optional<ObjectStorageWatch> objectStorage(HealthSettings limits) throws IOException {
+        if (!settings.has(Role.COMPUTE) && !settings.has(Role.PAGESERVER)) {
+            return Optional.empty();
+        }
+        NodeResources resources = node.resources();
+        ObjectStorageWatch.Probe probe = ObjectStorage.bucket(node.config())
+                .map(bucket -> StorageProbes.bucket(bucket, new ObjectStorageMetrics(resources.meters())))
+                .orElseGet(() -> StorageProbes.directory(settings.data().resolve("objects"), resources::storage));
+        return Optional.of(
+                new ObjectStorageWatch(resources.requests(), probe, limits.probeInterval(), System::nanoTime));
+    }
+
+    private ClusterView view(ClusterNodes nodes) {
+        return new ClusterView(
+                nodes.all(),
+                StreamSupport.stream(Cluster.get(node.system()).state().getMembers().spliterator(), false)
+                        .map(member -> member.uniqueAddress().longUid())
+                        .collect(toSet()),
+                discovery.safekeepers().reachable().entrySet().stream()
+                        .collect(toMap(entry -> entry.getKey().value(), entry -> address(entry.getValue()))),
+                discovery.storeReports(),
+                discovery.pageservers().all().stream().map(this::address).collect(toSet()));
+    }
+
+    /** The reference to a local actor has no host. */
+    private String address(ActorRef<?> actor) {
+        Address address = actor.path().address().hasLocalScope()
+                ? node.system().address()
+                : actor.path().address();
+        return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
+    }
+}

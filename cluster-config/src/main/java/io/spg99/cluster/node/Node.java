@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -63,6 +64,7 @@ public final class Node {
     private final StorageDiscovery discovery;
     private final NodeHealth health;
     private final Drain drain = new Drain();
+    private final NodeList nodes;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;
@@ -77,11 +79,12 @@ public final class Node {
         this.settings = context.settings();
         this.system = context.system();
         this.journal = journal;
+        this.nodes = NodeList.start(context, drain);
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
-        this.health = new NodeHealth(context, discovery, safekeepers);
+        this.health = new NodeHealth(context, discovery, safekeepers, drain);
         this.gateway = new GatewayRole(context, processGateway);
-        this.control = new ControlRole(context, health);
+        this.control = new ControlRole(context, health, nodes);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -136,6 +139,8 @@ public final class Node {
         return Map.of(
                 Membership.NAME,
                 settings.name(),
+                Membership.GATEWAY_PORT,
+                settings.doors().gateway(),
                 "spg99.lifecycle.default-idle-timeout",
                 settings.idleTimeout(),
                 database + "properties.url",
@@ -153,6 +158,7 @@ public final class Node {
         boolean tls = settings.member().tls().isPresent();
         watchControlNodes();
         discovery.start();
+        health.start(new NodeList(system));
         if (tls) {
             startCertificateRenewal();
         }
@@ -204,7 +210,8 @@ public final class Node {
         if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         } else if (!settings.member().seeds().isEmpty()) {
-            ClusterBootstrap.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
+            ClusterBootstrap.follow(
+                    system, settings.member(), settings.data().resolve("controls"), nodes::removedAddresses, blocking);
         }
     }
 
@@ -278,7 +285,7 @@ public final class Node {
 
     /** The health of each of the node's roles. */
     public SortedMap<String, Health.RoleHealth> health() {
-        return health.health();
+        return health.roles();
     }
 
     /**
@@ -287,6 +294,11 @@ public final class Node {
      */
     public SortedMap<String, Health.RoleHealth> readiness() {
         return health.readiness();
+    }
+
+    /** What is wrong: on a control node in the whole cluster, and otherwise on this node. */
+    public List<Health.Problem> problems() {
+        return health.problems();
     }
 
     /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has removed this node. */

@@ -70,7 +70,8 @@ final class HealthChecks {
                 HealthCollector.create(new HealthCollector.Ports(
                         () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
                 "health-collector"));
-        SelfCheck check = new SelfCheck(subject(limits), limits, node.resources().meters());
+        SelfCheck check =
+                new SelfCheck(subject(limits), limits, node.resources().meters());
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
         check.start(result -> {
@@ -148,7 +149,8 @@ final class HealthChecks {
     private ClusterView view(ClusterNodes nodes) {
         return new ClusterView(
                 nodes.all(),
-                StreamSupport.stream(Cluster.get(node.system()).state().getMembers().spliterator(), false)
+                StreamSupport.stream(
+                                Cluster.get(node.system()).state().getMembers().spliterator(), false)
                         .map(member -> member.uniqueAddress().longUid())
                         .collect(toSet()),
                 discovery.safekeepers().reachable().entrySet().stream()

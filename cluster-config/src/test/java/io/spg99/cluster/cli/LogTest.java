@@ -42,6 +42,8 @@ final class LogTest {
         Logger log = context.getLogger("test");
         context.getMDCAdapter().setContextMap(Map.of("database", "d-17"));
         log.info("stopped -> booting");
+        context.getMDCAdapter().setContextMap(Map.of("timeline", "00ff17"));
+        log.info("redo starts");
         context.getMDCAdapter().clear();
         log.info("database {}: refused", "d-17");
         log.info("session 1: closed, database={}", "d-17");
@@ -53,6 +55,7 @@ final class LogTest {
         assertEquals(
                 List.of(
                         "acme/shop database=d-17 stopped -> booting",
+                        "acme/shop timeline=00ff17 redo starts",
                         "acme/shop database d-17: refused",
                         "acme/shop session 1: closed, database=d-17",
                         "acme/shop timeline=00ff17 is followed",

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 public final class LogNames {
 
     /** Far more than the awake databases of a node. A line whose name was dropped still has its ID. */
-    static final int MOST_IDS = 20_000;
+    private static final int MOST_IDS = 20_000;
 
     private static final Pattern ID = Pattern.compile("\\b(?:database=|timeline=|database (?=[\\w-]+:))([\\w-]+)");
 

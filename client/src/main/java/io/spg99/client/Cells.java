@@ -46,7 +46,9 @@ final class Cells {
         }
         String text = plain(value.text());
         // To the second: 2026-12-18T02:15:41.123456Z
-        return field.endsWith("_at") || field.equals("at") || field.equals("since") ? text.replaceFirst("\\.\\d+Z$", "Z") : text;
+        return field.endsWith("_at") || field.equals("at") || field.equals("since")
+                ? text.replaceFirst("\\.\\d+Z$", "Z")
+                : text;
     }
 
     static String bytes(double bytes) {

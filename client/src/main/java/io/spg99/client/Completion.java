@@ -134,7 +134,8 @@ final class Completion {
                         : call.api().all(Api.path("v2", "tenants", last.substring(0, slash), "dbs")).stream()
                                 .map(database -> database.at("tenant/name").text());
             }
-            case "NODE" -> NodeCommands.nodes(call).stream().map(node -> node.get("name").text());
+            case "NODE" ->
+                NodeCommands.nodes(call).stream().map(node -> node.get("name").text());
             case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };

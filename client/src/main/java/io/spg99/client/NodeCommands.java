@@ -81,7 +81,9 @@ final class NodeCommands {
         if (OFF.contains(state(node))) {
             return state(node) + ", and takes no databases when it is back";
         }
-        long left = node.get("databases").isNull() ? 0 : (long) node.get("databases").number();
+        long left = node.get("databases").isNull()
+                ? 0
+                : (long) node.get("databases").number();
         return left == 0 ? state(node) : "%s: %d database%s left".formatted(state(node), left, left == 1 ? "" : "s");
     }
 

@@ -203,6 +203,24 @@ class CommandsTest {
         assertEquals("spg99: " + told + "\n", platform.run(call.split(" ")).err());
     }
 
+    @Test
+    void statusShowsEachProblemWithItsFixAndSucceedsWhileThePlatformWorks() {
+        Json health = Json.parse("""
+                {"ready": true, "roles": {"control": {"live": true, "ready": true, "detail": "it answers"}}}""");
+        platform.answers.put("/v2/health", FakePlatform.good(200, health));
+        FakePlatform.Outcome healthy = platform.run("status");
+        assertEquals(platform.url() + " is ready.\n", healthy.err());
+
+        platform.answers.put("/v2/health", FakePlatform.good(200, health.with("problems", Json.parse("""
+                [{"kind": "disk", "message": "db2 is full", "fix": "free it", "since": "2026-03-01T09:30:00.5Z"}]"""))));
+        FakePlatform.Outcome degraded = platform.run("status");
+        assertEquals(0, degraded.exitCode());
+        assertEquals(
+                healthy.out() + "\nProblem (disk, since 2026-03-01T09:30:00Z): db2 is full\n  What to do: free it\n",
+                degraded.out());
+        assertEquals(platform.url() + " is degraded: it works, but has 1 problem.\n", degraded.err());
+    }
+
     @ParameterizedTest
     @CsvSource({
         "2026-03-01, 2026-03-01T00:00:00Z",

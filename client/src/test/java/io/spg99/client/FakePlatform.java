@@ -197,7 +197,7 @@ final class FakePlatform implements AutoCloseable {
         };
     }
 
-    private static Api.Answer good(int status, Json json) {
+    static Api.Answer good(int status, Json json) {
         return new Api.Answer(status, json.line());
     }
 

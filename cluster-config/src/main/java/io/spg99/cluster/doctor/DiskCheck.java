@@ -46,7 +46,8 @@ record DiskCheck(Target target) implements Check {
         List<Finding> findings = new ArrayList<>();
         for (Disks.Mount disk : new Disks(target.data(), target.data().resolve("postgres")).mounts()) {
             findings.add(sync(disk.directory()));
-            findings.add(space(disk.directory(), Files.getFileStore(disk.directory()).getUsableSpace()));
+            findings.add(
+                    space(disk.directory(), Files.getFileStore(disk.directory()).getUsableSpace()));
         }
         if (target.has(Role.SAFEKEEPER)) {
             Path wal = target.data().resolve("safekeepers");
@@ -99,7 +100,8 @@ record DiskCheck(Target target) implements Check {
             return problem(String.valueOf(e.getMessage()), "run SPG99 as an ordinary user");
         }
         // A start opens the data directory itself to that user, but not the directories above it.
-        Path above = Disks.existing(Optional.ofNullable(target.data().getParent()).orElse(target.data()));
+        Path above =
+                Disks.existing(Optional.ofNullable(target.data().getParent()).orElse(target.data()));
         return user.canReach(above)
                 ? ok("PostgreSQL's user %s can reach the data directory".formatted(user.name()))
                 : warning(

@@ -52,7 +52,8 @@ public final class Certificates {
 
     private static Optional<CertificateFigures> firstEnd(String name, List<? extends Certificate> certificates) {
         return certificates.stream()
-                .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
+                .map(certificate ->
+                        ((X509Certificate) certificate).getNotAfter().toInstant())
                 .min(Comparator.naturalOrder())
                 .map(end -> new CertificateFigures(name, end));
     }

@@ -63,7 +63,8 @@ final class Diagnosis {
     }
 
     private static Map<String, String> findHomes(ClusterView view, Map<String, String> earlier) {
-        List<String> candidates = withRole(view, "safekeeper").map(ClusterNode::name).toList();
+        List<String> candidates =
+                withRole(view, "safekeeper").map(ClusterNode::name).toList();
         Map<String, String> homes = new HashMap<>(earlier);
         homes.values().retainAll(candidates);
         view.safekeepers()
@@ -72,8 +73,10 @@ final class Diagnosis {
                         .findFirst()
                         .ifPresent(node -> homes.put(id, node.name())));
         // This node may have started after a Safekeeper was lost. One missing ID then belongs to the one spare node.
-        List<String> ids = SAFEKEEPERS.stream().filter(id -> !homes.containsKey(id)).toList();
-        List<String> spare = candidates.stream().filter(name -> !homes.containsValue(name)).toList();
+        List<String> ids =
+                SAFEKEEPERS.stream().filter(id -> !homes.containsKey(id)).toList();
+        List<String> spare =
+                candidates.stream().filter(name -> !homes.containsValue(name)).toList();
         if (ids.size() == 1 && spare.size() == 1) {
             homes.put(ids.getFirst(), spare.getFirst());
         }
@@ -187,7 +190,7 @@ final class Diagnosis {
                 : faults;
     }
 
-    /** Whether any node can read object storage, according to a recent report. */
+    /** Whether object storage works for any node, according to a recent report. */
     boolean objectStorageWorksSomewhere() {
         return fresh().anyMatch(report -> report.objectStorage() == NodeReport.Storage.OK);
     }
@@ -203,7 +206,9 @@ final class Diagnosis {
                                 id, homes.get(id), isReachable(id), isReachable(id) ? lag(id) : null))
                         .toList(),
                 fresh().mapToLong(report -> report.lag().snapshotBytes()).max().orElse(0),
-                fresh().mapToDouble(report -> report.lag().archiveSeconds()).max().orElse(0));
+                fresh().mapToDouble(report -> report.lag().archiveSeconds())
+                        .max()
+                        .orElse(0));
     }
 
     private static NodeFigures figures(Received received) {

@@ -30,11 +30,12 @@ public record Disks(Path data, Path postgres) {
         List<Mount> mounts = new ArrayList<>();
         Set<Object> devices = new HashSet<>();
         for (String part : PARTS) {
-            Path directory = existing(switch (part) {
-                case DATA -> data;
-                case POSTGRES -> postgres;
-                default -> data.resolve(part);
-            });
+            Path directory = existing(
+                    switch (part) {
+                        case DATA -> data;
+                        case POSTGRES -> postgres;
+                        default -> data.resolve(part);
+                    });
             if (device(directory).filter(devices::add).isPresent()) {
                 mounts.add(new Mount(part, directory));
             }

@@ -58,7 +58,9 @@ public final class HealthCollector {
     public static Behavior<Message> create(Ports ports) {
         Behavior<Message> collecting = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             context.setLoggerName(HealthCollector.class);
-            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf().narrow()));
+            context.getSystem()
+                    .receptionist()
+                    .tell(Receptionist.register(KEY, context.getSelf().narrow()));
             timers.startTimerWithFixedDelay(Tick.INSTANCE, INTERVAL);
             return new HealthCollector(context, ports).in(new State(Map.of(), Map.of(), false, ProblemHistory.EMPTY));
         }));
@@ -66,10 +68,11 @@ public final class HealthCollector {
     }
 
     private Behavior<Message> in(State state) {
-        return Behaviors.receiveMessage(message -> in(switch (message) {
-            case Report report -> onReport(state, report);
-            case Tick tick -> onTick(state);
-        }));
+        return Behaviors.receiveMessage(message -> in(
+                switch (message) {
+                    case Report report -> onReport(state, report);
+                    case Tick tick -> onTick(state);
+                }));
     }
 
     private State onReport(State state, Report message) {
@@ -78,7 +81,8 @@ public final class HealthCollector {
             message.replyTo().tell(new HealthReporter.OthersUseObjectStorage());
         }
         Map<Long, Received> reports = new HashMap<>(state.reports());
-        reports.put(report.member(), new Received(report, ports.clock().instant().truncatedTo(ChronoUnit.MILLIS)));
+        reports.put(
+                report.member(), new Received(report, ports.clock().instant().truncatedTo(ChronoUnit.MILLIS)));
         return new State(Map.copyOf(reports), state.homes(), state.storageWorks(), state.history());
     }
 

@@ -47,7 +47,8 @@ public final class HealthReporter {
     }
 
     private Behavior<Message> send(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {
-        latest.map(report -> new HealthCollector.Report(report, context.getSelf().narrow()))
+        latest.map(report ->
+                        new HealthCollector.Report(report, context.getSelf().narrow()))
                 .ifPresent(report -> collectors.forEach(collector -> collector.tell(report)));
         return with(collectors, latest);
     }

@@ -51,8 +51,10 @@ final class NodeGauges {
     }
 
     NodeReport.Lag lag() {
-        Map<String, Long> safekeepers = SafekeeperId.ALL.stream().map(SafekeeperId::value).collect(toMap(id -> id, id ->
-                (long) largest(meters.find("spg99.safekeeper.lag.bytes").tag("safekeeper", id))));
+        Map<String, Long> safekeepers = SafekeeperId.ALL.stream()
+                .map(SafekeeperId::value)
+                .collect(toMap(id -> id, id ->
+                        (long) largest(meters.find("spg99.safekeeper.lag.bytes").tag("safekeeper", id))));
         return new NodeReport.Lag(
                 safekeepers,
                 (long) largest(meters.find("spg99.snapshot.lag.bytes")),

@@ -54,8 +54,9 @@ public final class ObjectStorageWatch {
         this.probe = probe;
         this.intervalNanos = interval.toNanos();
         this.nanoTime = nanoTime;
-        this.decidedAt = nanoTime.getAsLong() - intervalNanos;
-        this.probedAt = decidedAt;
+        // The requests of the node's start usually make the first probe unnecessary.
+        this.decidedAt = nanoTime.getAsLong();
+        this.probedAt = decidedAt - intervalNanos;
     }
 
     State state() {

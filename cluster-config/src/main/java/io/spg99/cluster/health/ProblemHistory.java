@@ -41,7 +41,9 @@ public final class ProblemHistory {
         for (Fault fault : faults) {
             Key key = new Key(fault.kind(), fault.node(), fault.subject());
             Entry known = entries.get(key);
-            Instant since = known == null ? now.truncatedTo(ChronoUnit.MILLIS) : known.problem().since();
+            Instant since = known == null
+                    ? now.truncatedTo(ChronoUnit.MILLIS)
+                    : known.problem().since();
             next.putIfAbsent(
                     key,
                     new Entry(
@@ -63,7 +65,8 @@ public final class ProblemHistory {
 
     /** Logs each problem that has begun or ended since {@code earlier}. */
     public void logChanges(ProblemHistory earlier, Logger log) {
-        shownWithout(earlier).forEach(problem -> log.warn("problem: {}. To fix it: {}", problem.message(), problem.fix()));
+        shownWithout(earlier)
+                .forEach(problem -> log.warn("problem: {}. To fix it: {}", problem.message(), problem.fix()));
         earlier.shownWithout(this).forEach(problem -> log.info("problem has ended: {}", problem.message()));
     }
 

@@ -18,7 +18,9 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
+import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -70,7 +72,8 @@ final class HealthChecks {
                 HealthCollector.create(new HealthCollector.Ports(
                         () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
                 "health-collector"));
-        SelfCheck check = new SelfCheck(subject(limits), limits, node.resources().meters());
+        SelfCheck check =
+                new SelfCheck(subject(limits), limits, node.resources().meters());
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
         check.start(result -> {
@@ -138,17 +141,20 @@ final class HealthChecks {
             return Optional.empty();
         }
         NodeResources resources = node.resources();
-        ObjectStorageWatch.Probe probe = ObjectStorage.bucket(node.config())
-                .map(bucket -> StorageProbes.bucket(bucket, new ObjectStorageMetrics(resources.meters())))
-                .orElseGet(() -> StorageProbes.directory(settings.data().resolve("objects"), resources::storage));
-        return Optional.of(
-                new ObjectStorageWatch(resources.requests(), probe, limits.probeInterval(), System::nanoTime));
+        Optional<S3Settings> bucket = ObjectStorage.bucket(node.config());
+        ObjectStorageWatch.Probe probe = bucket.isPresent()
+                ? StorageProbes.bucket(bucket.get(), new ObjectStorageMetrics(resources.meters()))
+                : StorageProbes.directory(settings.data().resolve("objects"), resources::storage);
+        // Looking at a directory costs nothing.
+        Duration interval = bucket.isPresent() ? limits.probeInterval() : Duration.ZERO;
+        return Optional.of(new ObjectStorageWatch(resources.requests(), probe, interval, System::nanoTime));
     }
 
     private ClusterView view(ClusterNodes nodes) {
         return new ClusterView(
                 nodes.all(),
-                StreamSupport.stream(Cluster.get(node.system()).state().getMembers().spliterator(), false)
+                StreamSupport.stream(
+                                Cluster.get(node.system()).state().getMembers().spliterator(), false)
                         .map(member -> member.uniqueAddress().longUid())
                         .collect(toSet()),
                 discovery.safekeepers().reachable().entrySet().stream()

@@ -158,7 +158,7 @@ public final class Node {
         boolean tls = settings.member().tls().isPresent();
         watchControlNodes();
         discovery.start();
-        health.start(new NodeList(system));
+        health.start(nodes);
         if (tls) {
             startCertificateRenewal();
         }

@@ -46,7 +46,9 @@ final class NodeHealth implements Health {
         Gauge.builder("spg99.node.ready", () -> Status.of(readiness(), List.of()) == Status.READY ? 1 : 0)
                 .description("1 while all roles of this node are ready, otherwise 0")
                 .register(meters);
-        Gauge.builder("spg99.safekeepers.reachable", () -> discovery.safekeepers().reachable().size())
+        Gauge.builder(
+                        "spg99.safekeepers.reachable",
+                        () -> discovery.safekeepers().reachable().size())
                 .description("The Safekeepers that this node can reach")
                 .register(meters);
         checks.start(nodes);
@@ -120,11 +122,13 @@ final class NodeHealth implements Health {
         SortedMap<String, RoleHealth> roles = roles();
         for (SafekeeperId id : ownSafekeepers.catchingUp()) {
             roles.computeIfPresent(
-                    Role.SAFEKEEPER.word(), (role, all) -> notReady(all, id + " has not caught up with all writers yet"));
+                    Role.SAFEKEEPER.word(),
+                    (role, all) -> notReady(all, id + " has not caught up with all writers yet"));
         }
         checks.unfit()
                 .ifPresent(why -> roles.computeIfPresent(
-                        Role.COMPUTE.word(), (role, compute) -> notReady(compute, "gets no databases, because " + why)));
+                        Role.COMPUTE.word(),
+                        (role, compute) -> notReady(compute, "gets no databases, because " + why)));
         return roles;
     }
 

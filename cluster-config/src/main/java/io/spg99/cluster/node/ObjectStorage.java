@@ -48,7 +48,8 @@ public final class ObjectStorage {
      * @param observer  is told of them too
      * @throws IOException what is wrong with the directory, the configuration, or a server that cannot be used
      */
-    static ObjectStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer) throws IOException {
+    static ObjectStore open(Config root, Path directory, MeterRegistry meters, RequestObserver observer)
+            throws IOException {
         requireValid(root);
         return isLocal(root)
                 ? new LocalObjectStore(directory)

@@ -49,7 +49,10 @@ final class SafekeeperRole {
                     node.config().getBytes(SafekeeperSettings.MAX_WAL),
                     node.config().getBoolean(SafekeeperSettings.AT_ONCE));
             catchingUp.add(id);
-            node.spawn(Safekeeper.create(safekeeper, () -> catchingUp.remove(id), () -> failures.put(name, System.nanoTime())), "safekeeper-" + name);
+            node.spawn(
+                    Safekeeper.create(
+                            safekeeper, () -> catchingUp.remove(id), () -> failures.put(name, System.nanoTime())),
+                    "safekeeper-" + name);
         }
     }
 

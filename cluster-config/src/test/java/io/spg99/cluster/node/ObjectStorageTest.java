@@ -61,8 +61,8 @@ class ObjectStorageTest {
                     s3 { endpoint = "http://127.0.0.1:%d", bucket = pages, prefix = "a/platform", region = eu-north-1
                          access-key = key, secret-key = secret }""".formatted(server.getAddress().getPort()));
             PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-            try (S3ObjectStore store =
-                    assertInstanceOf(S3ObjectStore.class, ObjectStorage.open(config, directory, meters, RequestObserver.NONE))) {
+            try (S3ObjectStore store = assertInstanceOf(
+                    S3ObjectStore.class, ObjectStorage.open(config, directory, meters, RequestObserver.NONE))) {
                 assertEquals(false, store.exists("timelines/x"));
             }
             String metrics = meters.scrape();

@@ -27,8 +27,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,12 +45,23 @@ class HttpApiTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String KEY = new Secrets(RANDOM).apiKey();
     private static final AtomicInteger NUMBER = new AtomicInteger();
+    private static final List<Health.Problem> PROBLEMS = new CopyOnWriteArrayList<>();
     private static final ConcurrentSkipListMap<String, Health.RoleHealth> HEALTH =
             new ConcurrentSkipListMap<>(Map.of("control", new Health.RoleHealth(true, true, "catalog answers")));
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
-    private static final ApiServices SERVICES = TestServices.with(KEY, () -> HEALTH);
+    private static final ApiServices SERVICES = TestServices.with(KEY, new Health() {
+        @Override
+        public SortedMap<String, RoleHealth> roles() {
+            return HEALTH;
+        }
+
+        @Override
+        public List<Problem> problems() {
+            return List.copyOf(PROBLEMS);
+        }
+    });
     private static final Server ENABLED = serve(SERVICES, true);
     private static final Server DISABLED = serve(SERVICES, false);
 
@@ -493,9 +506,25 @@ class HttpApiTest {
         Answer live = get("/v2/health?probe=live");
         assertEquals(200, live.status());
         assertFalse(live.json().path("ready").asBoolean());
+        assertEquals("unavailable", live.text("status"));
         assertEquals("starting", live.json().at("/roles/gateway/detail").asText());
         HEALTH.remove("gateway");
         assertTrue(get("/v2/health").json().path("ready").asBoolean());
+    }
+
+    @Test
+    void givenAProblem_whenProbed_thenDegradedButReady() {
+        PROBLEMS.add(new Health.Problem(Health.Kind.OBJECT_STORAGE, "db2", "it fails", "fix it", Instant.EPOCH));
+        for (String path : List.of("/v2/health", "/v2/cluster")) {
+            Answer answer = get(path);
+            assertEquals(200, answer.status());
+            assertEquals("degraded", answer.text("status"));
+            assertEquals("""
+                    [{"kind":"object_storage","node":"db2","message":"it fails","fix":"fix it",\
+                    "since":"1970-01-01T00:00:00Z"}]""", answer.json().path("problems").toString());
+        }
+        PROBLEMS.clear();
+        assertEquals("ready", get("/v2/health").text("status"));
     }
 
     @Test

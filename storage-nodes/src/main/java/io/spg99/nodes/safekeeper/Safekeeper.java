@@ -64,7 +64,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             WalServer server,
             Map<TimelineId, ServedTimeline> served,
             Sleepers sleepers,
- Runnable diskFailed) {
+            Runnable diskFailed) {
 
         WalSource source() {
             return new WalSource(
@@ -97,8 +97,8 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     }
 
     /** @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block */
-    public static Behavior<SafekeeperCommand> create(SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed)
-            throws IOException {
+    public static Behavior<SafekeeperCommand> create(
+            SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed) throws IOException {
         SafekeeperStore store = SafekeeperStore.open(settings.directory());
         try {
             Map<TimelineId, ServedTimeline> served = new ConcurrentHashMap<>();

@@ -1,0 +1,116 @@
+package io.spg99.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.typesafe.config.ConfigFactory;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.cluster.health.ClusterHealth;
+import io.spg99.cluster.health.ClusterView;
+import io.spg99.cluster.health.Fault;
+import io.spg99.cluster.health.HealthCollector;
+import io.spg99.cluster.health.HealthReporter;
+import io.spg99.cluster.health.NodeReport;
+import io.spg99.cluster.health.NodeReport.Storage;
+import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.lifecycle.http.Health.Kind;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Health reports and their answers on the way between two members. */
+class HealthReportsTest {
+
+    private static final String HOST = "127.0.0.1";
+    private static final List<CertificateFigures> CERTIFICATES =
+            List.of(new CertificateFigures("ca", Instant.parse("2036-01-01T00:00:00Z")));
+
+    private final List<ActorSystem<?>> systems = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        systems.forEach(ActorSystem::terminate);
+        systems.forEach(
+                system -> system.getWhenTerminated().toCompletableFuture().join());
+    }
+
+    private ActorSystem<Void> start(Role role, List<String> seeds) {
+        MemberSettings settings = new MemberSettings(Set.of(role), HOST, 0, seeds, ConfigFactory.parseString("""
+                pekko.cluster.failure-detector.acceptable-heartbeat-pause = 5m
+                pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+                pekko.coordinated-shutdown.terminate-actor-system = off
+                """));
+        ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of());
+        systems.add(system);
+        return system;
+    }
+
+    private static HealthReporter.Examined examined(int member, Storage storage, Fault... faults) {
+        return new HealthReporter.Examined(new NodeReport(
+                "db" + member,
+                member,
+                new NodeReport.Load(2, 0.5, 100, 50),
+                1,
+                storage,
+                List.of(new NodeReport.Disk("data", 10, 5, true, true)),
+                CERTIFICATES,
+                List.of("sk1"),
+                new NodeReport.Lag(Map.of("sk1", 7L), 8, 9),
+                List.of(faults)));
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what).atMost(Duration.ofMinutes(2)).until(condition);
+    }
+
+    @Test
+    void givenANodeThatAloneCannotUseTheBucket_thenItIsToldSoAndItsProblemLastsWhileItIsAMember() {
+        ActorSystem<Void> control = start(Role.CONTROL, List.of());
+        ActorSystem<Void> compute = start(
+                Role.COMPUTE, List.of(HOST + ":" + control.address().getPort().orElseThrow()));
+        MeterRegistry meters = new SimpleMeterRegistry();
+        ClusterHealth health = new ClusterHealth(meters);
+        AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(1L, 2L));
+        HealthCollector.Ports ports = new HealthCollector.Ports(
+                () -> new ClusterView(List.of(), members.get(), Map.of("sk1", ""), List.of(), Set.of()),
+                health,
+                100,
+                InstantSource.fixed(Instant.EPOCH));
+        control.systemActorOf(HealthCollector.create(ports), "collector", Props.empty());
+        control.systemActorOf(HealthReporter.create(() -> {}), "reporter", Props.empty())
+                .tell(examined(1, Storage.OK));
+        AtomicBoolean told = new AtomicBoolean();
+        ActorRef<HealthReporter.Message> reporter =
+                compute.systemActorOf(HealthReporter.create(() -> told.set(true)), "reporter", Props.empty());
+
+        await("the problem and the answer", () -> {
+            reporter.tell(examined(2, Storage.UNREADABLE, new Fault(Kind.OBJECT_STORAGE, "db2", "", "fails", "fix")));
+            return told.get() && !health.problems().isEmpty();
+        });
+        assertEquals(CERTIFICATES, health.figures().nodes().getLast().certificates());
+        assertEquals(
+                1,
+                meters.get("spg99.health.problems")
+                        .tags("kind", "object_storage", "node", "db2")
+                        .gauge()
+                        .value());
+
+        members.set(Set.of(1L));
+        await("the end of the problem", () -> health.problems().isEmpty());
+        assertEquals(List.of(), List.copyOf(meters.find("spg99.health.problems").gauges()));
+    }
+}

@@ -190,7 +190,7 @@ final class Diagnosis {
                 : faults;
     }
 
-    /** Whether any node can read object storage, according to a recent report. */
+    /** Whether object storage works for any node, according to a recent report. */
     boolean objectStorageWorksSomewhere() {
         return fresh().anyMatch(report -> report.objectStorage() == NodeReport.Storage.OK);
     }

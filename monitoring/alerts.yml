@@ -17,7 +17,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The Safekeeper on {{ $labels.node }} is down
+          summary: The Safekeeper on {{ $labels.node }} is down or far behind
           description: New commits have only two copies. If a second Safekeeper fails, all commits wait.
           runbook_url: operations/alerts.md#spg99safekeeperdown
       - alert: Spg99PageserverDown

@@ -212,7 +212,8 @@ class CommandsTest {
         assertEquals(platform.url() + " is ready.\n", healthy.err());
 
         platform.answers.put("/v2/health", FakePlatform.good(200, health.with("problems", Json.parse("""
-                [{"kind": "disk", "message": "db2 is full", "fix": "free it", "since": "2026-03-01T09:30:00.5Z"}]"""))));
+                [{"kind": "disk", "message": "db2 is full", "fix": "free it",
+                  "since": "2026-03-01T09:30:00.5Z"}]"""))));
         FakePlatform.Outcome degraded = platform.run("status");
         assertEquals(0, degraded.exitCode());
         assertEquals(

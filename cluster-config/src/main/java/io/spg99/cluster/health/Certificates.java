@@ -16,7 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads when the certificates of a node expire. It reads the files each time, because they are replaced at run time. */
+/** Reads when the certificates of a node expire. It reads the files each time, because they can change. */
 public final class Certificates {
 
     static final String CA = "ca";

@@ -37,7 +37,7 @@ public record NodeReport(
         /** The node does not use it, or has not tried it yet. */
         UNKNOWN,
         OK,
-        /** Only writes fail. A compute can still run databases, because it reads from the bucket and commits elsewhere. */
+        /** Only writes fail. A compute can still run databases, because commits go to the Safekeepers. */
         UNWRITABLE,
         UNREADABLE
     }

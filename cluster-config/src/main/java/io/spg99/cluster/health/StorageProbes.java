@@ -21,7 +21,7 @@ public final class StorageProbes {
     public static ObjectStorageWatch.Probe bucket(S3Settings settings, RequestObserver observer) {
         return new ObjectStorageWatch.Probe() {
 
-            /** Created at its first use, so that it does not slow down the node's start. */
+            // Created at its first use, so that it does not slow down the node's start.
             private @Nullable BucketProbe probe;
 
             private BucketProbe probe() {

@@ -30,8 +30,8 @@ class SelfCheckTest {
 
     private static final HealthSettings DEFAULTS =
             HealthSettings.from(SettingsFile.withDefaults(ConfigFactory.empty()));
-    private static final Instant NOW = Instant.now();
 
+    private final Instant now = Instant.now();
     private final Fitness fitness = new Fitness(DEFAULTS);
 
     @TempDir
@@ -42,7 +42,7 @@ class SelfCheckTest {
     }
 
     private boolean isUnfit(Disk disk) {
-        return fitness.judge(List.of(disk), ObjectStorageWatch.State.UNKNOWN, NOW)
+        return fitness.judge(List.of(disk), ObjectStorageWatch.State.UNKNOWN, now)
                 .isPresent();
     }
 
@@ -74,10 +74,10 @@ class SelfCheckTest {
     /** Returns the judgement after control nodes have said, from one second to another, that others use the bucket. */
     private boolean isUnfitAfter(int from, int to, Storage storage, boolean hasWorked) {
         for (int second = from; second <= to; second += 2) {
-            fitness.othersUseObjectStorage(NOW.plusSeconds(second));
+            fitness.othersUseObjectStorage(now.plusSeconds(second));
         }
         ObjectStorageWatch.State state = new ObjectStorageWatch.State(storage, Optional.empty(), hasWorked);
-        return fitness.judge(List.of(), state, NOW.plusSeconds(to)).isPresent();
+        return fitness.judge(List.of(), state, now.plusSeconds(to)).isPresent();
     }
 
     @Test
@@ -106,18 +106,18 @@ class SelfCheckTest {
                 List::of,
                 () -> 0);
         try (SelfCheck check = new SelfCheck(node, DEFAULTS, meters)) {
-            NodeReport report = check.examine(NOW).report();
+            NodeReport report = check.examine(now).report();
             assertEquals(
                     List.of("data"), report.disks().stream().map(Disk::name).toList());
             assertEquals(List.of(TlsIdentity.MEMBER), expiring(report));
 
             PlatformPki.open(pki, Clock.systemUTC()).internal(TlsIdentity.MEMBER);
-            assertEquals(List.of(), expiring(check.examine(NOW).report()));
+            assertEquals(List.of(), expiring(check.examine(now).report()));
             double end = meters.get("spg99.certificate.expiry.timestamp.seconds")
                     .tag("certificate", TlsIdentity.MEMBER)
                     .gauge()
                     .value();
-            assertTrue(end > NOW.plus(Duration.ofDays(700)).getEpochSecond());
+            assertTrue(end > now.plus(Duration.ofDays(700)).getEpochSecond());
         }
     }
 

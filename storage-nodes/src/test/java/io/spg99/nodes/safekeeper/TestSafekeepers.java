@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -41,6 +42,7 @@ public final class TestSafekeepers implements AutoCloseable {
     private final Path root;
     private final TlsIdentity identity;
     private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers();
+    private final Set<SafekeeperId> failedDisks = ConcurrentHashMap.newKeySet();
     private final Map<SafekeeperId, ActorRef<SafekeeperCommand>> running = new HashMap<>();
     private final Map<SafekeeperId, Integer> ports = new HashMap<>();
 
@@ -110,7 +112,14 @@ public final class TestSafekeepers implements AutoCloseable {
         running.put(
                 id,
                 kit.spawn(Safekeeper.create(
-                        new SafekeeperSettings(id, directory(id), "127.0.0.1", port, identity, 16L << 30))));
+                        new SafekeeperSettings(id, directory(id), "127.0.0.1", port, identity, 16L << 30),
+                        () -> {},
+                        () -> failedDisks.add(id))));
+    }
+
+    /** The Safekeepers that have ever reported a failure of their disk. */
+    Set<SafekeeperId> failedDisks() {
+        return Set.copyOf(failedDisks);
     }
 
     private void awaitListed(SafekeeperId id) {

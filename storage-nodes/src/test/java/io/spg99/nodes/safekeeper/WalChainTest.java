@@ -657,6 +657,9 @@ class WalChainTest {
                 probe.expectMessageClass(SafekeeperReply.Failed.class, TestSafekeepers.PATIENCE);
 
         assertTrue(failed.reason().contains("control file damaged"), failed.reason());
+        Awaitility.await("its node is told of the failure")
+                .atMost(TestSafekeepers.PATIENCE)
+                .until(() -> safekeepers.failedDisks().contains(SK1));
         assertEquals(2, prepare(quorum, 2).sources().size());
     }
 

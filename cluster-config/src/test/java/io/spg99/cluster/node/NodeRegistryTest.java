@@ -81,7 +81,8 @@ class NodeRegistryTest {
         ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of(Membership.NAME, name));
         Path data = Files.createDirectories(directory.resolve(name));
         Drain drain = new Drain(system.settings().config());
-        NodeList nodes = new NodeList(system, name, 0, Optional.of(new NodeRecordsFile(data)), drain, Optional.empty(), blocking);
+        NodeList nodes = new NodeList(
+                system, name, 0, Optional.of(new NodeRecordsFile(data)), drain, Optional.empty(), blocking);
         ClusterBootstrap.follow(system, settings, data.resolve("controls"), nodes::removedAddresses, blocking);
         started.add(new Running(system, nodes, drain));
         return started.getLast();

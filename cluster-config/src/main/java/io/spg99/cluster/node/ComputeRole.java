@@ -124,7 +124,7 @@ final class ComputeRole {
                                 usage)
                         .with(history(systemTimeline.recovery())),
                 moves.states());
-        moves.start(databases);
+        moves.start(node, databases);
         // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
         CompletionStage<?> warm = node.settings().member().seeds().isEmpty()
                 ? CompletableFuture.completedStage(true)

@@ -24,6 +24,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +47,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 
 /**
- * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed at a
- * start within {@value #RENEW_DAYS} days of their end. Keys are EC P-256 (a handshake costs a third less than with RSA),
+ * A directory with a certificate authority and the certificates it issued: made on first use, certificates renewed
+ * within {@value #RENEW_DAYS} days of their end. Keys are EC P-256 (a handshake costs a third less than with RSA),
  * mode 0600.
  */
 public final class PlatformPki implements Identities {
@@ -62,6 +63,10 @@ public final class PlatformPki implements Identities {
     private static final int CA_DAYS = 3650;
     private static final int CERTIFICATE_DAYS = 730;
     private static final int RENEW_DAYS = 365;
+
+    /** A certificate is valid from before it was issued, because the clocks of the nodes need not agree. */
+    private static final Duration BACKDATING = Duration.ofHours(1);
+
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final ReentrantLock THREADS = new ReentrantLock();
 
@@ -181,6 +186,24 @@ public final class PlatformPki implements Identities {
         return identity(commonName, Subject.internal(commonName));
     }
 
+    /**
+     * Renews those of the identities that exist here and are due. Blocks.
+     *
+     * @param hosts for the certificate that clients see
+     */
+    public void renewDue(Collection<String> names, List<String> hosts) throws IOException {
+        for (String name : names) {
+            if (!Files.exists(files(directory, name).certificate())) {
+                continue;
+            }
+            if (name.equals(GATEWAY_SERVER)) {
+                gatewayServer(hosts);
+            } else {
+                internal(name);
+            }
+        }
+    }
+
     @Override
     public Optional<PlatformPki> authority() {
         return Optional.of(this);
@@ -268,6 +291,10 @@ public final class PlatformPki implements Identities {
         return !clock.instant().isBefore(issued.getNotAfter().toInstant().minus(Duration.ofDays(RENEW_DAYS)));
     }
 
+    static Instant issuedAt(X509Certificate issued) {
+        return issued.getNotBefore().toInstant().plus(BACKDATING);
+    }
+
     private static List<String> issuedFor(X509Certificate issued) throws GeneralSecurityException {
         List<String> names = new ArrayList<>();
         for (List<?> name : issued.getSubjectAlternativeNames()) {
@@ -335,8 +362,7 @@ public final class PlatformPki implements Identities {
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(127, RANDOM),
-                        // An hour back: the clocks of the parts need not agree to the second.
-                        Date.from(now.minus(Duration.ofHours(1))),
+                        Date.from(now.minus(BACKDATING)),
                         Date.from(now.plus(Duration.ofDays(days))),
                         subject,
                         key)

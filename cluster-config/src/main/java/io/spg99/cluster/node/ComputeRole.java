@@ -23,6 +23,7 @@ import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
@@ -69,6 +70,7 @@ final class ComputeRole {
     private final HistoryGate gate;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
+    private final StorageLags lags;
     private final DatabaseMoves moves;
     private final CompletableFuture<Void> open = new CompletableFuture<>();
 
@@ -87,6 +89,8 @@ final class ComputeRole {
                 storage.objects(),
                 node.settings().secrets().systemTimeline(),
                 node.settings().member().recovery());
+        this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
+        lags.bindTo(node.resources().meters());
         this.moves = new DatabaseMoves(node, this::localGeneration);
         this.services = startServices();
     }
@@ -120,7 +124,7 @@ final class ComputeRole {
                                 usage)
                         .with(history(systemTimeline.recovery())),
                 moves.states());
-        moves.start(databases);
+        moves.start(node, databases);
         // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
         CompletionStage<?> warm = node.settings().member().seeds().isEmpty()
                 ? CompletableFuture.completedStage(true)
@@ -138,7 +142,7 @@ final class ComputeRole {
     }
 
     private HistoryServices history(int recovery) {
-        return new HistoryServices(histories, recovery, gate::whyNoSeals);
+        return new HistoryServices(histories, recovery, gate::whyNoSeals, lags);
     }
 
     private DatabaseServices startServices() {
@@ -149,7 +153,8 @@ final class ComputeRole {
                         profile -> io.spg99.compute.generation.Profile.named(profile.name(), config)));
         ComputeNode compute = storage.compute().orElseThrow();
         return new DatabaseServices(
-                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
+                base -> WalQuorum.create(
+                        base, discovery.safekeepers(), WalQuorumSettings.DEFAULT, lags.quorumReporter()),
                 moves.placement(),
                 owner -> ConnectionPools.create(
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),

@@ -52,7 +52,7 @@ final class CertificateIssuer {
                                 member -> issue(authority, revocations, SeenMember.nameOf(member), request),
                                 () -> LOG.warn(
                                         "certificates refused because the node's roles do not need them:"
- + " node={} names={}",
+                                                + " node={} names={}",
                                         node,
                                         request.requests().keySet()));
                 return Behaviors.same();

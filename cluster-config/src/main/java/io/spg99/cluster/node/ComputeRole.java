@@ -4,11 +4,7 @@ import com.typesafe.config.Config;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
-import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
-import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -46,7 +42,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,7 +86,7 @@ final class ComputeRole {
                 node.settings().member().recovery());
         this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
         lags.bindTo(node.resources().meters());
-        this.moves = new DatabaseMoves(node, this::localGeneration);
+        this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
         this.services = startServices();
     }
 
@@ -182,13 +177,6 @@ final class ComputeRole {
                 // The system database gets the timeline of the last recovery from its singleton.
                 Optional.of(history(0)),
                 moves.placement());
-    }
-
-    private Behavior<GenerationCommand> localGeneration(GenerationSpec spec, ActorRef<GenerationEvent> owner) {
-        ComputeNode compute = storage.compute().orElseThrow();
-        return SystemDatabase.ID.equals(spec.databaseId())
-                ? ComputeGeneration.createUrgent(spec, compute, owner)
-                : ComputeGeneration.create(spec, compute, owner);
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.compute.generation.ComputeGeneration;
+import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationHost;
@@ -41,9 +43,11 @@ final class DatabaseMoves implements GenerationHost.Listener {
     /** Empty until the node hosts Database actors. */
     private Optional<Started> started = Optional.empty();
 
-    /** @param here a generation on this node */
-    DatabaseMoves(
-            NodeContext node, BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
+    DatabaseMoves(NodeContext node, ComputeNode compute) {
+        BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here =
+                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
+                        ? ComputeGeneration.createUrgent(spec, compute, owner)
+                        : ComputeGeneration.create(spec, compute, owner);
         this.system = node.system();
         this.placement = new Placement(here, states);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");

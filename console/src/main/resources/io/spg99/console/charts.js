@@ -2,6 +2,7 @@
 
 import { milliseconds, size } from './format.js';
 import { language, t } from './words.js';
+import './words-charts.js';
 
 /** @typedef {import('uplot')} Plot */
 /** @typedef {import('uplot').Options} PlotOptions */

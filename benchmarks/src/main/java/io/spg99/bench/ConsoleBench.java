@@ -38,6 +38,9 @@ final class ConsoleBench extends Benchmark {
     /** {@code CALM_MS} in database.js. */
     private static final Duration DATABASE_REFRESH = Duration.ofSeconds(30);
 
+    /** {@code CHECK_MS} in contact.js. */
+    private static final long HEALTH_CHECK_MILLIS = 2000;
+
     /** Sets {@code listShown}, in milliseconds since the page was asked for, after the frame that has the first row. */
     private static final String NOTE_WHEN_SHOWN = """
             const rows = new MutationObserver(() => {
@@ -117,6 +120,11 @@ final class ConsoleBench extends Benchmark {
                 long every = (isList ? LIST_REFRESH : DATABASE_REFRESH).toMillis();
                 asking.add(clock.scheduleAtFixedRate(
                         () -> api.get(path), every * i / pages, every, TimeUnit.MILLISECONDS));
+                asking.add(clock.scheduleAtFixedRate(
+                        () -> api.get("/v2/health?probe=live"),
+                        HEALTH_CHECK_MILLIS * i / pages,
+                        HEALTH_CHECK_MILLIS,
+                        TimeUnit.MILLISECONDS));
             }
             System.out.printf("%-44s %10.1f%n%n", pages + " pages", percentOfCore(dev));
             asking.forEach(one -> one.cancel(false));

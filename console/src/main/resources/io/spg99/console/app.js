@@ -1,16 +1,18 @@
 // The Console: who is logged in, which page is open, and what stands around it.
 
 import { html, nothing, render } from 'lit-html';
-import { get, onLoggedOut, post, remove } from './api.js';
+import { ApiError, get, onLoggedOut, post, remove } from './api.js';
+import { checkContact, isLost, onContactChange } from './contact.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from './databases.js';
 import { openFinder } from './finder.js';
-import { LaterPage } from './later.js';
+import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
 import { loginView } from './login.js';
+import { noticeView } from './notice.js';
 import { loadProfiles } from './profiles.js';
-import { forgetSession, holder, setHolder } from './rights.js';
-import { attempt, messagesView, onUpdate, update } from './ui.js';
+import { forgetSession, holder, maySee, setHolder } from './rights.js';
+import { attempt, failedView, messagesView, onUpdate, retryFailed, update, why } from './ui.js';
 import { language, switchLanguage, t } from './words.js';
 
 /** @typedef {import('./types.js').Page} Page */
@@ -21,6 +23,7 @@ const MENU = [
   { name: 'tenants', icon: 'M16 20v-2a4 4 0 0 0-4-4H6a4 4 0 0 0-4 4v2M9 10a4 4 0 1 0 0-8 4 4 0 0 0 0 8zm13 10v-2a4 4 0 0 0-3-3.9M16 2.1a4 4 0 0 1 0 7.8' },
   { name: 'keys', icon: 'M15 7a2 2 0 0 1 2 2m4 0a6 6 0 0 1-7.7 5.7L11 17H9v2H7v2H3v-3.6l6.3-6.3A6 6 0 1 1 21 9z' },
   { name: 'usage', icon: 'M4 20V10m5 10V4m5 16v-7m5 7V8' },
+  { name: 'cluster', icon: 'M9 3h6v5H9zM2 16h6v5H2zM16 16h6v5h-6zM12 8v4M5 16v-4h14v4' },
   { name: 'page_reads', icon: 'M3 5h18v6H3zM3 13h18v6H3zM7 8h.01M7 16h.01' },
   { name: 'activity', icon: 'M3 12h4l3-8 4 16 3-8h4' },
 ];
@@ -36,6 +39,8 @@ let page;
 /** @type {'unknown' | 'in' | 'out'} */
 let session = 'unknown';
 let loginProblem = '';
+/** Why it is not known whether there is a session. @type {unknown} */
+let sessionProblem;
 
 /** @returns {[string, URLSearchParams]} what stands behind the # */
 function address() {
@@ -54,6 +59,8 @@ function pageFor() {
       return new LaterPage(async () => new (await import('./keys.js')).KeysPage());
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
+    case 'cluster':
+      return new LaterPage(async () => new (await withStyle('cluster.css', import('./cluster.js'))).ClusterPage());
     case 'page_reads':
       return new LaterPage(async () => new (await import('./storage.js')).StoragePage());
     case 'activity':
@@ -95,8 +102,9 @@ async function begin() {
     live.start();
     loadProfiles();
     openPage();
-  } catch {
-    session = 'out';
+  } catch (error) {
+    session = isRefused(error) ? 'out' : 'unknown';
+    sessionProblem = error;
   }
   update();
 }
@@ -107,10 +115,15 @@ async function login(key) {
   try {
     await post('/console/session', { key });
     await begin();
-  } catch {
-    loginProblem = t('login_wrong');
+  } catch (error) {
+    loginProblem = isRefused(error) ? t('login_wrong') : why(error);
     update();
   }
+}
+
+/** Only a refusal shows that a key is not valid. A platform that is away says nothing about it. @param {unknown} error */
+function isRefused(error) {
+  return error instanceof ApiError && error.status >= 400 && error.status < 500;
 }
 
 function leave() {
@@ -142,7 +155,7 @@ function menuView() {
   return html`<nav aria-label="SPG99">
     <a class="brand" href="#/databases"><img src="/console/icon.svg" alt="" width="26" height="26" />SPG99</a>
     <div class="pages">
-      ${MENU.filter(({ name }) => !['keys', 'page_reads'].includes(name) || holder().scope !== 'tenant').map(
+      ${MENU.filter(({ name }) => maySee(name)).map(
         ({ name, icon: path }) =>
           html`<a href="#/${name}" aria-current=${here === name ? 'page' : nothing}>${icon(path)}<span>${t(name)}</span></a>`,
       )}
@@ -172,13 +185,15 @@ async function logout() {
 function view() {
   document.documentElement.lang = language;
   if (session === 'unknown') {
-    return nothing;
+    return sessionProblem ? html`<main class="login">${noticeView(false)}${failedView(sessionProblem, begin)}</main>` : nothing;
   }
   if (session === 'out') {
     return html`${loginView(login, loginProblem)}${messagesView()}`;
   }
   return html`<a class="skip" href="#main" @click=${toContent}>${t('skip')}</a>${menuView()}
-    <main id="main" tabindex="-1">${page?.view() ?? nothing}</main>
+    <main id="main" tabindex="-1" class=${isLost() ? 'stale' : ''}>
+      ${noticeView(maySee('cluster') && address()[0] !== 'cluster')}${page?.view() ?? nothing}
+    </main>
     ${messagesView()}`;
 }
 
@@ -216,11 +231,24 @@ function onKey(event) {
   }
 }
 
+/** The page is not opened again, so that it keeps what the user has typed. @param {boolean} hasReturned */
+function onContact(hasReturned) {
+  update();
+  if (hasReturned) {
+    live.resume();
+    // The page must be drawn first, because a hidden tab does not yet show what has failed.
+    requestAnimationFrame(retryFailed);
+  }
+}
+
 onUpdate(draw);
+onContactChange(onContact);
 onLoggedOut(leave);
 applyTheme();
 document.querySelector('noscript')?.remove();
 window.addEventListener('hashchange', openPage);
 window.addEventListener('keydown', onKey);
+document.addEventListener('visibilitychange', () => document.hidden || checkContact());
 setInterval(draw, TIMES_PASS_MS);
+checkContact();
 begin();

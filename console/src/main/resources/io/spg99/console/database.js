@@ -5,6 +5,7 @@ import { live as asTyped } from 'lit-html/directives/live.js';
 import { askToDelete, branch, canStop, canWake, stop, wake } from './actions.js';
 import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
+import { isLost } from './contact.js';
 import { ago, count, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
@@ -149,6 +150,9 @@ export class DatabasePage {
     if (event.kind === live.MISSED) {
       this.load();
       this.loadRecent();
+      if (!this.credentials) {
+        this.loadCredentials();
+      }
       return;
     }
     if (event.tenant !== this.tenant || event.name !== this.name) {
@@ -287,15 +291,16 @@ export class DatabasePage {
 
   /** @param {Database} database */
   stateView(database) {
+    const state = isLost() ? 'unknown' : shownState(database);
     const hint =
-      shownState(database) !== 'ready'
-        ? t(`h_${shownState(database)}`)
+      state !== 'ready'
+        ? t(`h_${state}`)
         : database.idle_timeout === 'never'
           ? t('h_ready_never')
           : t('h_ready', { idle: database.idle_timeout });
     return html`<section class="card now" aria-live="polite">
-      <p>${stateView(shownState(database))} <span>${hint}</span></p>
-      ${this.phasesView(database)}
+      <p>${stateView(state)} <span>${hint}</span></p>
+      ${isLost() ? nothing : this.phasesView(database)}
       ${database.last_error && database.state === 'error' ? html`<p class="problem">${database.last_error}</p>` : nothing}
       <dl class="figures">
         <div><dt>${t('profile')}</dt><dd>${database.current_profile} <small>${profileSize(database.current_profile)}</small></dd></div>

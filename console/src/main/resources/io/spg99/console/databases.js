@@ -4,6 +4,7 @@ import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { askToCreate, askToDelete, branch, canStop, canWake, scale, stop, wake } from './actions.js';
 import { addressOf, get } from './api.js';
+import { isLost } from './contact.js';
 import { ago, count, moment, size } from './format.js';
 import { nested } from './lineage.js';
 import * as live from './live.js';
@@ -187,7 +188,7 @@ export class DatabasesPage {
     /** @param {string} state */
     const chip = (state) =>
       html`<button class="chip" aria-pressed=${this.state === state} @click=${() => this.look({ state })}>
-        ${state ? t(`s_${state}`) : t('all')} <b>${count(state ? (found.states[state] ?? 0) : all)}</b>
+        ${state ? t(`s_${state}`) : t('all')} <b>${isLost() ? '?' : count(state ? (found.states[state] ?? 0) : all)}</b>
       </button>`;
     return html`<div class="filters">
       <label class="search">

@@ -2,6 +2,7 @@
 
 import { html, render } from 'lit-html';
 import { addressOf, get } from './api.js';
+import { maySee } from './rights.js';
 import { stateView } from './ui.js';
 import { t } from './words.js';
 
@@ -10,7 +11,7 @@ import { t } from './words.js';
 
 const SHOWN = 8;
 const WAIT_MS = 120;
-const PAGES = ['databases', 'tenants', 'keys', 'usage', 'page_reads', 'activity'];
+const PAGES = ['databases', 'tenants', 'keys', 'usage', 'cluster', 'page_reads', 'activity'];
 
 export function openFinder() {
   const dialog = document.createElement('dialog');
@@ -104,7 +105,7 @@ export function openFinder() {
  * @returns {Place[]}
  */
 function pages(text) {
-  return PAGES.filter((name) => t(name).toLowerCase().includes(text.toLowerCase())).map((name) => ({
+  return PAGES.filter((name) => maySee(name) && t(name).toLowerCase().includes(text.toLowerCase())).map((name) => ({
     text: t(name),
     href: `#/${name}`,
   }));

@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { ago, moment } from './format.js';
 import { PROFILES, profileText } from './profiles.js';
-import { stateView } from './ui.js';
+import { recordedStateView } from './ui.js';
 import { hasText, t } from './words.js';
 
 /** @typedef {import('./types.js').Happening} Happening */
@@ -68,7 +68,7 @@ function changeView(event, named) {
   const name = named ? html`<b>${event.tenant} / ${event.name}</b> ` : nothing;
   if (event.kind === 'state') {
     const state = event.to === 'creating' && causeOf(event.reason) === 'restore' ? 'restoring' : (event.to ?? '');
-    return html`${name}${stateView(state)} ${reasonView(event)}`;
+    return html`${name}${recordedStateView(state)} ${reasonView(event)}`;
   }
   const phase = event.to === 'STEADY' ? t('profile') : t(`p_${event.to}`);
   return html`${name}${phase} ${reasonView(event)}`;

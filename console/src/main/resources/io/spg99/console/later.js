@@ -1,5 +1,6 @@
 // A page whose code is fetched when it is first opened: others load without it.
 
+import { isLost } from './contact.js';
 import { failedView, loadingView, update } from './ui.js';
 
 /** @typedef {import('./types.js').Page} Page */
@@ -48,6 +49,7 @@ export class LaterPage {
   }
 
   async open() {
+    const isRetry = !!this.problem;
     this.isOpen = true;
     this.problem = undefined;
     try {
@@ -58,6 +60,10 @@ export class LaterPage {
       }
     } catch (error) {
       this.problem = error;
+      // Some browsers remember that a module failed to load, and never request it again.
+      if (isRetry && this.isOpen && !isLost() && !document.querySelector('dialog[open]')) {
+        location.reload();
+      }
     }
     update();
   }

@@ -28,13 +28,14 @@ function tellAll(event) {
 }
 
 function listen() {
+  source?.close();
   source = new EventSource('/v2/events?operations=true');
   source.onopen = () => tellAll({ at: '', kind: MISSED });
   source.onmessage = (message) => tellAll(JSON.parse(message.data));
   source.onerror = () => {
     // It comes back by itself from a lost connection, but not from an answer that is no stream.
     if (source?.readyState === EventSource.CLOSED) {
-      setTimeout(() => source && listen(), RETRY_MS);
+      setTimeout(() => source?.readyState === EventSource.CLOSED && listen(), RETRY_MS);
     }
   };
 }
@@ -58,6 +59,14 @@ export function start() {
       return over;
     })
     .catch(() => {}); // stopped while it waited
+}
+
+/** Catches up after the platform was lost. The old connection may be dead although the browser has seen no error. */
+export function resume() {
+  if (source) {
+    listen();
+  }
+  tellHere({ at: '', kind: MISSED });
 }
 
 export function stop() {

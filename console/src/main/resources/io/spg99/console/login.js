@@ -1,6 +1,7 @@
 // Before anybody is logged in.
 
 import { html, nothing } from 'lit-html';
+import { noticeView } from './notice.js';
 import { t } from './words.js';
 
 /**
@@ -14,6 +15,7 @@ export function loginView(login, problem) {
     login(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('key')).trim());
   };
   return html`<main class="login">
+    ${noticeView(false)}
     <form @submit=${submit}>
       <img src="/console/icon.svg" alt="" width="44" height="44" />
       <h1>SPG99</h1>

@@ -3,6 +3,7 @@
 import { html, nothing } from 'lit-html';
 import { get, pathOf } from './api.js';
 import { moment } from './format.js';
+import * as live from './live.js';
 import { emptyView, failedView, loadingView, update } from './ui.js';
 import { t } from './words.js';
 
@@ -37,6 +38,13 @@ export class LogsPage {
   }
 
   open() {
+    this.listen();
+    // The browser gives up a stream after an error status, and does not notice one that died silently.
+    this.unfollow = live.follow(({ kind }) => kind === live.MISSED && this.listen());
+  }
+
+  listen() {
+    this.source?.close();
     this.source = new EventSource(`${this.path}?${this.query({ follow: 'true' })}`);
     // Told each time that it is connected: what came meanwhile is asked for.
     this.source.onopen = () => this.load();
@@ -53,6 +61,7 @@ export class LogsPage {
 
   close() {
     clearTimeout(this.soon);
+    this.unfollow?.();
     this.source?.close();
     this.source = undefined;
   }

@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { get, pathOf, post } from './api.js';
+import { isLost } from './contact.js';
 import { ago, count, milliseconds, moment } from './format.js';
 import { withStyle } from './later.js';
 import { may } from './rights.js';
@@ -91,6 +92,9 @@ export class QueriesPage {
 
   /** @param {Queries} queries */
   runningView({ awake, running }) {
+    if (isLost()) {
+      return html`<section class="card running"><h2>${t('running_now')}</h2><p class="hint">${t('s_unknown')}</p></section>`;
+    }
     return html`<section class="card running">
       <h2>${t('running_now')}</h2>
       ${running.length === 0 ? html`<p class="hint">${t(awake ? 'nothing_runs' : 'nothing_runs_asleep')}</p>` : nothing}

@@ -30,6 +30,15 @@ export function may(permission) {
   return key.permissions.includes(permission);
 }
 
+/** @param {string} page its name in the menu */
+export function maySee(page) {
+  return key.scope !== 'tenant' || !['keys', 'cluster', 'page_reads'].includes(page);
+}
+
+export function mayManageNodes() {
+  return key.scope === 'global' && PERMISSIONS.every(may);
+}
+
 export function mayManageKeys() {
   return key.scope !== 'tenant' && PERMISSIONS.every(may);
 }

@@ -3,8 +3,10 @@
 import { html, nothing } from 'lit-html';
 import { get } from './api.js';
 import { count, milliseconds, size } from './format.js';
+import { poll } from './polling.js';
 import { failedView, loadingView, update } from './ui.js';
 import { language, t } from './words.js';
+import './words-cluster.js';
 
 /**
  * @typedef {object} NodeStorage totals since the node started
@@ -63,17 +65,14 @@ export class StoragePage {
     this.nodes = undefined;
     /** @type {unknown} */
     this.problem = undefined;
-    /** @type {ReturnType<typeof setInterval> | undefined} */
-    this.timer = undefined;
   }
 
   open() {
-    this.load();
-    this.timer = setInterval(() => this.load(), REFRESH_MS);
+    this.stop = poll(() => this.load(), REFRESH_MS);
   }
 
   close() {
-    clearInterval(this.timer);
+    this.stop?.();
   }
 
   async load() {

@@ -256,6 +256,57 @@
  */
 
 /**
+ * @typedef {object} Problem
+ * @property {string} kind
+ * @property {string | null} node
+ * @property {string} message
+ * @property {string} since
+ */
+
+/**
+ * @typedef {object} Health
+ * @property {'ready' | 'degraded' | 'unavailable'} status
+ * @property {Problem[]} problems
+ * @property {Record<string, {ready: boolean, detail: string}>} roles of the node that answered
+ */
+
+/**
+ * @typedef {object} ClusterNode
+ * @property {string} name
+ * @property {string} address
+ * @property {string[]} roles
+ * @property {string} version
+ * @property {string} state
+ * @property {string} since
+ * @property {boolean} drained
+ * @property {number | null} databases
+ */
+
+/**
+ * @typedef {object} NodeReport what a node last reported about its machine
+ * @property {string} name
+ * @property {string} reported_at
+ * @property {number} cpus
+ * @property {number | null} cpu_load from 0 to 1
+ * @property {number} memory_bytes
+ * @property {number} memory_used_bytes
+ * @property {number | null} databases
+ * @property {'ok' | 'failing' | null} object_storage
+ * @property {{name: string, total_bytes: number, free_bytes: number}[]} disks
+ * @property {{name: string, expires_at: string}[]} certificates
+ */
+
+/**
+ * @typedef {object} Cluster
+ * @property {Health['status']} status
+ * @property {Problem[]} problems
+ * @property {NodeReport[]} nodes
+ * @property {{id: number, node: string | null, reachable: boolean, lag_bytes: number | null}[]} safekeepers
+ * @property {number | null} snapshot_lag_bytes
+ * @property {number | null} archive_lag_seconds
+ */
+
+/**
  * A page of the Console.
  *
  * @typedef {object} Page

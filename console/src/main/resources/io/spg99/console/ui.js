@@ -2,6 +2,7 @@
 
 import { html, nothing, render } from 'lit-html';
 import { ApiError } from './api.js';
+import { isLost } from './contact.js';
 import { ago, moment } from './format.js';
 import { isPreview } from './lineage.js';
 import { hasText, t } from './words.js';
@@ -177,12 +178,13 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
  * @param {string} parts.title
  * @param {string} parts.hint
  * @param {string} parts.name
+ * @param {string} [parts.action] text of the button
  * @param {() => Promise<void>} parts.work
  */
-export function askByName({ title, hint, name, work }) {
+export function askByName({ title, hint, name, action = t('delete'), work }) {
   ask({
     title,
-    action: t('delete'),
+    action,
     dangerous: true,
     view: () => html`<p>${hint}</p>
       <label>${t('name')}<input name="sure" autofocus autocomplete="off" spellcheck="false" pattern=${literally(name)} required /></label>`,
@@ -192,7 +194,7 @@ export function askByName({ title, hint, name, work }) {
 
 /** @param {string} name as a pattern that only it matches */
 function literally(name) {
-  return name.replace(/[$]/g, '\\$&');
+  return name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 }
 
 /** @param {string} text */
@@ -209,8 +211,13 @@ export function shownState({ state, restoring }) {
   return restoring && state !== 'deleting' ? 'restoring' : state;
 }
 
-/** @param {string} state of a database */
+/** The present state of a database, which is unknown while the platform is lost. @param {string} state */
 export function stateView(state) {
+  return recordedStateView(isLost() ? 'unknown' : state);
+}
+
+/** @param {string} state that a database had at some time */
+export function recordedStateView(state) {
   return html`<span class="state ${state}" title=${state}><i aria-hidden="true"></i>${t(`s_${state}`)}</span>`;
 }
 
@@ -265,5 +272,10 @@ export function loadingView() {
  * @param {() => void} again
  */
 export function failedView(error, again) {
-  return emptyView(why(error), html`<button class="quiet" @click=${again}>${t('try_again')}</button>`);
+  return emptyView(why(error), html`<button class="quiet retry" @click=${again}>${t('try_again')}</button>`);
+}
+
+/** Loads again whatever the page shows as failed. It repeats no change and no statement of the user. */
+export function retryFailed() {
+  document.querySelectorAll('button.retry').forEach((button) => /** @type {HTMLElement} */ (button).click());
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -128,6 +129,112 @@ class ConsolePagesIT {
             }
         }
         assertEquals(List.of(), found, () -> String.join("\n", found));
+        assertEquals(List.of(), browser.complaints());
+    }
+
+    @Test
+    void givenUnsavedInput_whenThePlatformIsLostInAnyWay_thenANoticeComesAndGoesAndTheInputStays() {
+        page("#/databases/demo/app");
+        browser.write("input[name=idle_timeout]", "77m");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.refuseAll();
+            seeLoss("does not answer", "Last contact: ");
+            check();
+            answers.clear();
+            seeReturn();
+
+            answers.holdAll();
+            seeLoss("does not answer", "Last contact: ");
+            answers.clear();
+            seeReturn();
+
+            answers.give("/v2/health", Map.of("status", "unavailable", "roles", Map.of()));
+            seeLoss("is unavailable", "It last worked on ");
+        }
+        seeReturn();
+        assertEquals(
+                "77m",
+                browser.run("return document.querySelector('[name=idle_timeout]').value")
+                        .asText());
+        assertEquals(List.of(), browser.complaints());
+    }
+
+    private void seeLoss(String cause, String time) {
+        browser.see(".notice.lost", cause);
+        browser.see(".notice.lost", time);
+        browser.see(".now .state", "Unknown");
+        assertFalse(browser.shows(".now", "Ready for queries"));
+    }
+
+    private void seeReturn() {
+        browser.see("main:not(:has(.notice.lost)) .now .state:not(.unknown)", "");
+    }
+
+    @Test
+    void givenAPageThatFailedToLoad_whenThePlatformReturns_thenItLoadsByItself() {
+        tabs.open("logs");
+        browser.see(".logs", "");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.refuseAll();
+            page("#/keys");
+            browser.see("main:has(.notice.lost) .empty", "Try again");
+        }
+        browser.see("td", "in use here");
+    }
+
+    @Test
+    void givenDev_whenTheClusterPageIsOpened_thenItShowsTheMachineAndItsSafekeepers() {
+        page("#/cluster");
+        browser.see(
+                ".machine[data-state=up] h3",
+                dev.api().get("/v2/nodes").body().at("/items/0/name").asText());
+        browser.see(".machine .gauges", " free of ");
+        browser.see(".safekeepers td", "Reachable");
+        assertEquals(List.of(), browser.complaints());
+    }
+
+    @Test
+    void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
+        String since = "2026-01-02T03:04:05Z";
+        List<?> problems =
+                List.of(Map.of("kind", "member", "node", NASTY, "message", NASTY + " is down", "since", since));
+        Map<String, ?> lost = Map.of("name", NASTY, "roles", List.of(NASTY), "state", "down", "since", since);
+        Map<String, ?> up = Map.of("name", "db1", "roles", List.of("compute"), "state", "up", "drained", false);
+        Map<String, ?> drained =
+                Map.of("name", "db1", "roles", List.of("compute"), "state", "drained", "drained", true);
+        ObjectNode cluster = (ObjectNode) dev.api().get("/v2/cluster").body();
+        cluster.put("status", "degraded").putPOJO("problems", problems);
+        page("#/databases");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
+            answers.give("/v2/cluster", cluster);
+            answers.give("/v2/nodes", Map.of("items", List.of(up, lost)));
+            browser.see(".notice[data-status=degraded]", NASTY);
+            check();
+            browser.click(".notice a", "Cluster");
+            browser.see("[data-problem=member]", NASTY + " is down");
+            browser.see("[data-problem=member]", "What to do");
+            assertEquals(
+                    NASTY,
+                    browser.run("return document.querySelector('[data-problem]').dataset.node")
+                            .asText());
+            browser.see(".machine[data-state=down] h3", NASTY);
+            check();
+
+            answers.give("/v2/nodes/db1/drain", drained);
+            browser.click(".machine button", "Drain db1");
+            browser.see("dialog", "Drain db1?");
+            answers.give("/v2/nodes", Map.of("items", List.of(drained, lost)));
+            browser.click("dialog button[type=submit]", "Drain");
+            browser.see(".machine button:focus", "Undrain db1");
+
+            answers.give("/v2/nodes/" + NASTY, Map.of());
+            browser.click(".machine button", "Remove");
+            browser.write("dialog input[name=sure]", NASTY);
+            browser.click("dialog button[type=submit]", "Remove");
+            browser.see(".message", NASTY + " is removed");
+            assertEquals(List.of("POST /v2/nodes/db1/drain", "DELETE /v2/nodes/" + NASTY), answers.changes());
+        }
         assertEquals(List.of(), browser.complaints());
     }
 

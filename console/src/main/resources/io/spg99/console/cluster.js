@@ -1,0 +1,132 @@
+// The Cluster page: what is wrong, the machines, and how far the storage is behind.
+
+import { html, nothing } from 'lit-html';
+import { repeat } from 'lit-html/directives/repeat.js';
+import { get } from './api.js';
+import { contact, isLost } from './contact.js';
+import { size } from './format.js';
+import { machineView, nodeStateView, timeView } from './machines.js';
+import { problemTitle } from './notice.js';
+import { poll } from './polling.js';
+import { failedView, listView, loadingView, update, why } from './ui.js';
+import { hasText, language, t } from './words.js';
+import './words-cluster.js';
+
+/** @typedef {import('./types.js').Cluster} Cluster */
+/** @typedef {import('./types.js').ClusterNode} ClusterNode */
+/** @typedef {import('./types.js').Problem} Problem */
+
+const REFRESH_MS = 3000;
+
+export class ClusterPage {
+  constructor() {
+    /** @type {{cluster: Cluster, nodes: ClusterNode[]} | undefined} */
+    this.found = undefined;
+    /** Why the latest load failed. @type {unknown} */
+    this.failure = undefined;
+    this.asked = 0;
+  }
+
+  open() {
+    this.stop = poll(() => this.load(), REFRESH_MS);
+  }
+
+  close() {
+    this.stop?.();
+  }
+
+  async load() {
+    const mine = ++this.asked;
+    try {
+      const [cluster, { items }] = await Promise.all([get('/v2/cluster'), get('/v2/nodes')]);
+      if (mine === this.asked) {
+        this.found = { cluster, nodes: items };
+        this.failure = undefined;
+      }
+    } catch (error) {
+      this.failure = mine === this.asked ? error : this.failure;
+    }
+    update();
+  }
+
+  view() {
+    const { found, failure } = this;
+    const isStale = !!failure || contact.status === 'unreachable';
+    // The health needs no catalog, so it still names the problems when the API cannot check a key.
+    const summary = found && !isStale && !isLost() ? found.cluster : contact.health;
+    return html`<div class="cluster">
+      <header class="title"><h1>${t('cluster')}</h1>${nodeStateView(summary?.status ?? 'unknown')}</header>
+      ${summary && (found || failure) ? problemsView(summary) : nothing}
+      ${found && failure && !isLost() ? html`<p class="problem" role="alert">${why(failure)}</p>` : nothing}
+      ${found ? this.partsView(found, isStale) : failure ? failedView(failure, () => this.load()) : loadingView()}
+    </div>`;
+  }
+
+  /** @param {{cluster: Cluster, nodes: ClusterNode[]}} found @param {boolean} isStale */
+  partsView({ cluster, nodes }, isStale) {
+    const sorted = nodes.toSorted((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }));
+    /** @param {ClusterNode} node */
+    const cardView = (node) =>
+      machineView(node, {
+        report: cluster.nodes.find(({ name }) => name === node.name),
+        problems: isStale ? [] : cluster.problems.filter((problem) => problem.node === node.name),
+        isStale,
+        changed: () => this.load(),
+      });
+    return html`<h2>${t('machines')}</h2>
+      <div class="machines">${repeat(sorted, ({ name }) => name, cardView)}</div>
+      ${storageView(cluster, isStale)}`;
+  }
+}
+
+/** @param {{status: string, problems: Problem[]}} summary */
+function problemsView({ status, problems }) {
+  const unready = Object.entries(contact.health?.roles ?? {}).filter(([, { ready }]) => !ready);
+  const roles = status === 'unavailable' ? unready : [];
+  if (problems.length + roles.length === 0) {
+    return status === 'ready' ? html`<p class="card fine">${t('no_problems')}</p>` : nothing;
+  }
+  return html`<h2>${t('problems')}</h2>
+    <ul class="problems">
+      ${problems.map(problemView)}
+      ${roles.map(
+        ([role, { detail }]) =>
+          html`<li class="card"><h3>${t('role_not_ready', { role })}</h3><p lang="en">${detail}</p></li>`,
+      )}
+    </ul>`;
+}
+
+/** @param {Problem} problem */
+function problemView(problem) {
+  const { kind, node, message, since } = problem;
+  return html`<li class="card" data-problem=${kind} data-node=${node ?? nothing}>
+    <h3>${problemTitle(problem)}</h3>
+    <small>${timeView('problem_since', since)}</small>
+    <p lang="en">${message}</p>
+    ${hasText(`fix_${kind}`) ? html`<p class="fix"><b>${t('what_to_do')}</b> ${t(`fix_${kind}`)}</p>` : nothing}
+  </li>`;
+}
+
+/** @param {Cluster} cluster @param {boolean} isStale */
+function storageView({ safekeepers, snapshot_lag_bytes: snapshotLag, archive_lag_seconds: archiveLag }, isStale) {
+  const rows = safekeepers.map(({ id, node, reachable, lag_bytes }) => [
+    `Safekeeper ${id}`,
+    node ?? '–',
+    nodeStateView(isStale ? 'unknown' : reachable ? 'reachable' : 'unreachable'),
+    size(lag_bytes),
+  ]);
+  const seconds = new Intl.NumberFormat(language, { style: 'unit', unit: 'second', maximumFractionDigits: 1 });
+  const archive = archiveLag === null ? '–' : seconds.format(archiveLag);
+  return html`<h2>${t('cluster_storage')}</h2>
+    <div class="columns">
+      <div class="safekeepers">${listView(['name', 'node', 'state', 'wal_lag'], rows)}</div>
+      <section class="card">
+        <dl class="figures">
+          <div><dt>${t('snapshot_lag')}</dt><dd>${size(snapshotLag)}</dd></div>
+          <div><dt>${t('archive_lag')}</dt><dd>${archive}</dd></div>
+        </dl>
+        <p class="hint">${t('lag_hint')}</p>
+        <a href="#/page_reads">${t('open_page_reads')}</a>
+      </section>
+    </div>`;
+}

@@ -1,0 +1,166 @@
+// A machine's card on the Cluster page, and the dialogs that drain, undrain and remove its node.
+
+import { html, nothing } from 'lit-html';
+import { post, remove } from './api.js';
+import { ago, count, moment, size } from './format.js';
+import { mayManageNodes } from './rights.js';
+import { ask, askByName, say } from './ui.js';
+import { hasText, language, t } from './words.js';
+
+/** @typedef {import('./types.js').ClusterNode} ClusterNode */
+/** @typedef {import('./types.js').NodeReport} NodeReport */
+
+/** In these states a node does not run, or cannot be reached. */
+const GONE = ['stopped', 'unreachable', 'down'];
+
+/** @param {string} state of a node, a Safekeeper or the cluster */
+export function nodeStateView(state) {
+  const text = hasText(`n_${state}`) ? t(`n_${state}`) : state;
+  return html`<span class="state n-${state}"><i aria-hidden="true"></i>${text}</span>`;
+}
+
+/** @param {string} text name of a text with the parts `moment` and `ago` @param {string | undefined} time */
+export function timeView(text, time) {
+  return time ? html`<time datetime=${time}>${t(text, { moment: moment(time), ago: ago(time) })}</time>` : nothing;
+}
+
+/**
+ * @param {ClusterNode} node
+ * @param {object} context
+ * @param {NodeReport | undefined} context.report
+ * @param {import('./types.js').Problem[]} context.problems of this node
+ * @param {boolean} context.isStale whether the page has failed to refresh
+ * @param {() => Promise<void>} context.changed loads the page again
+ */
+export function machineView(node, { report, problems, isStale, changed }) {
+  const isGone = GONE.includes(node.state);
+  const state = isStale ? 'unknown' : node.state;
+  const troubled = problems.map(({ kind }) => kind);
+  return html`<section class="card machine" data-machine=${node.name} data-state=${state}>
+    <header>
+      <h3>${node.name}</h3>
+      ${nodeStateView(state)}
+    </header>
+    <small>${isStale ? nothing : timeView('state_since', node.since)}</small>
+    <p class="roles">
+      ${node.roles.map((role) => html`<small class="tag">${role}</small>`)}
+      ${node.drained && !node.state.startsWith('drain') ? html`<small class="tag temporary">${t('n_drained')}</small>` : nothing}
+    </p>
+    ${report && !isGone ? gaugesView(report, troubled) : html`<p class="hint">${t('no_report')}</p>`}
+    ${factsView(node, isGone ? undefined : report, troubled)}
+    ${mayManageNodes() ? actionsView(node, isGone, changed) : nothing}
+  </section>`;
+}
+
+/** @param {NodeReport} report @param {string[]} troubled the kinds of the node's problems */
+function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_bytes: used, disks }, troubled) {
+  const percent = load === null ? '–' : new Intl.NumberFormat(language, { style: 'percent' }).format(load);
+  /** @param {NodeReport['disks'][0]} disk */
+  const usedShare = ({ free_bytes, total_bytes }) => 1 - free_bytes / total_bytes;
+  const fullest = Math.max(...disks.map(usedShare));
+  return html`<dl class="gauges">
+    ${gaugeView(t('cpu_load'), t('load_of', { percent, cpus: count(cpus) }), load ?? 0)}
+    ${gaugeView(t('memory'), t('used_of', { used: size(used), total: size(memory) }), used / memory)}
+    ${disks.map((disk) =>
+      gaugeView(
+        t('disk', disk),
+        t('free_of', { free: size(disk.free_bytes), total: size(disk.total_bytes) }),
+        usedShare(disk),
+        troubled.includes('disk') && usedShare(disk) === fullest,
+      ),
+    )}
+  </dl>`;
+}
+
+/**
+ * The bar is an SVG, because the content policy forbids a style attribute.
+ *
+ * @param {string} name @param {string} text @param {number} share @param {boolean} [isBad]
+ */
+function gaugeView(name, text, share, isBad = false) {
+  const width = Math.min(100, Math.max(0, 100 * share || 0));
+  return html`<div class=${isBad ? 'bad' : ''}>
+    <dt>${name}</dt>
+    <dd>${text}<svg aria-hidden="true"><rect width="${width}%" height="100%" /></svg></dd>
+  </div>`;
+}
+
+/** @param {ClusterNode} node @param {NodeReport | undefined} report @param {string[]} troubled */
+function factsView(node, report, troubled) {
+  const databases = node.databases ?? report?.databases ?? null;
+  const storage = report?.object_storage;
+  /** @type {[string, unknown][]} */
+  const facts = [
+    ['awake_databases', databases === null ? null : count(databases)],
+    ['object_storage', storage && nodeStateView(storage)],
+    ['node_version', node.version],
+    ['node_address', node.address],
+  ];
+  const certificates = (report?.certificates ?? []).toSorted(
+    (one, other) => Date.parse(one.expires_at) - Date.parse(other.expires_at),
+  );
+  return html`<dl class="facts">
+      ${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${t(name)}</dt><dd>${value}</dd></div>`)}
+    </dl>
+    ${certificates.length > 0 ? certificatesView(certificates, troubled.includes('certificate')) : nothing}`;
+}
+
+/** @param {NodeReport['certificates']} certificates the first to expire comes first @param {boolean} isBad */
+function certificatesView(certificates, isBad) {
+  return html`<details>
+    <summary class=${isBad ? 'problem' : ''}>${timeView('first_expiry', certificates[0].expires_at)}</summary>
+    <dl class="facts">
+      ${certificates.map(({ name, expires_at }) => html`<div><dt>${name}</dt><dd>${moment(expires_at)}</dd></div>`)}
+    </dl>
+  </details>`;
+}
+
+/**
+ * One button drains and undrains, so that it keeps the focus.
+ *
+ * @param {ClusterNode} node @param {boolean} isGone @param {() => Promise<void>} changed
+ */
+function actionsView(node, isGone, changed) {
+  const action = node.drained ? 'undrain' : 'drain';
+  /** @param {string} name @param {() => void} open */
+  const button = (name, open) =>
+    html`<button class="quiet small ${name}" aria-label="${t(name)} ${node.name}" @click=${open}>${t(name)}</button>`;
+  return html`<footer>
+    ${node.drained || !isGone ? button(action, () => askToDrain(node, action, changed)) : nothing}
+    ${isGone ? button('remove_node', () => askToRemove(node, changed)) : nothing}
+  </footer>`;
+}
+
+/** @param {ClusterNode} node */
+function pathOfNode({ name }) {
+  return `/v2/nodes/${encodeURIComponent(name)}`;
+}
+
+/** @param {ClusterNode} node @param {'drain' | 'undrain'} action @param {() => Promise<void>} changed */
+function askToDrain(node, action, changed) {
+  ask({
+    title: t(`${action}_question`, node),
+    action: t(action),
+    view: () => html`<p>${t(`${action}_hint`)}</p>`,
+    work: async () => {
+      await post(`${pathOfNode(node)}/${action}`);
+      say(t(`${action}_done`, node));
+      await changed();
+    },
+  });
+}
+
+/** @param {ClusterNode} node @param {() => Promise<void>} changed */
+function askToRemove(node, changed) {
+  askByName({
+    title: t('remove_node_question', node),
+    hint: t('remove_node_hint', node),
+    name: node.name,
+    action: t('remove_node'),
+    work: async () => {
+      await remove(pathOfNode(node));
+      say(t('remove_node_done', node));
+      await changed();
+    },
+  });
+}

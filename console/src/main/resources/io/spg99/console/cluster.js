@@ -18,6 +18,9 @@ import './words-cluster.js';
 
 const REFRESH_MS = 3000;
 
+/** A request can wait for long while the catalog is away. States of this age are no longer shown. */
+const STALE_MS = 15_000;
+
 export class ClusterPage {
   constructor() {
     /** @type {{cluster: Cluster, nodes: ClusterNode[]} | undefined} */
@@ -25,6 +28,7 @@ export class ClusterPage {
     /** Why the latest load failed. @type {unknown} */
     this.failure = undefined;
     this.asked = 0;
+    this.loadedAt = 0;
   }
 
   open() {
@@ -41,6 +45,7 @@ export class ClusterPage {
       const [cluster, { items }] = await Promise.all([get('/v2/cluster'), get('/v2/nodes')]);
       if (mine === this.asked) {
         this.found = { cluster, nodes: items };
+        this.loadedAt = performance.now();
         this.failure = undefined;
       }
     } catch (error) {
@@ -51,12 +56,12 @@ export class ClusterPage {
 
   view() {
     const { found, failure } = this;
-    const isStale = !!failure || contact.status === 'unreachable';
+    const isStale = !!failure || contact.status === 'unreachable' || performance.now() - this.loadedAt > STALE_MS;
     // The health needs no catalog, so it still names the problems when the API cannot check a key.
     const summary = found && !isStale && !isLost() ? found.cluster : contact.health;
     return html`<div class="cluster">
       <header class="title"><h1>${t('cluster')}</h1>${nodeStateView(summary?.status ?? 'unknown')}</header>
-      ${summary && (found || failure) ? problemsView(summary) : nothing}
+      ${summary ? problemsView(summary) : nothing}
       ${found && failure && !isLost() ? html`<p class="problem" role="alert">${why(failure)}</p>` : nothing}
       ${found ? this.partsView(found, isStale) : failure ? failedView(failure, () => this.load()) : loadingView()}
     </div>`;
@@ -71,6 +76,7 @@ export class ClusterPage {
         report: cluster.nodes.find(({ name }) => name === node.name),
         problems: isStale ? [] : cluster.problems.filter((problem) => problem.node === node.name),
         isStale,
+        isAlone: !nodes.some((other) => other !== node && other.roles.includes('compute')),
         changed: () => this.load(),
       });
     return html`<h2>${t('machines')}</h2>
@@ -103,8 +109,14 @@ function problemView(problem) {
     <h3>${problemTitle(problem)}</h3>
     <small>${timeView('problem_since', since)}</small>
     <p lang="en">${message}</p>
-    ${hasText(`fix_${kind}`) ? html`<p class="fix"><b>${t('what_to_do')}</b> ${t(`fix_${kind}`)}</p>` : nothing}
+    <p class="fix"><b>${t('what_to_do')}</b> ${adviceView(problem)}</p>
   </li>`;
+}
+
+/** The server's advice is exact, but English. Other languages put general advice before it. @param {Problem} problem */
+function adviceView({ kind, fix }) {
+  const general = hasText(`fix_${kind}`) && (language !== 'en' || !fix) ? t(`fix_${kind}`) : '';
+  return general ? html`${general} <small lang="en">${fix}</small>` : fix;
 }
 
 /** @param {Cluster} cluster @param {boolean} isStale */
@@ -116,14 +128,13 @@ function storageView({ safekeepers, snapshot_lag_bytes: snapshotLag, archive_lag
     size(lag_bytes),
   ]);
   const seconds = new Intl.NumberFormat(language, { style: 'unit', unit: 'second', maximumFractionDigits: 1 });
-  const archive = archiveLag === null ? '–' : seconds.format(archiveLag);
   return html`<h2>${t('cluster_storage')}</h2>
     <div class="columns">
       <div class="safekeepers">${listView(['name', 'node', 'state', 'wal_lag'], rows)}</div>
       <section class="card">
         <dl class="figures">
           <div><dt>${t('snapshot_lag')}</dt><dd>${size(snapshotLag)}</dd></div>
-          <div><dt>${t('archive_lag')}</dt><dd>${archive}</dd></div>
+          <div><dt>${t('archive_lag')}</dt><dd>${seconds.format(archiveLag)}</dd></div>
         </dl>
         <p class="hint">${t('lag_hint')}</p>
         <a href="#/page_reads">${t('open_page_reads')}</a>

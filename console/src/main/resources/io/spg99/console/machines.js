@@ -30,9 +30,10 @@ export function timeView(text, time) {
  * @param {NodeReport | undefined} context.report
  * @param {import('./types.js').Problem[]} context.problems of this node
  * @param {boolean} context.isStale whether the page has failed to refresh
+ * @param {boolean} context.isAlone whether no other node could take its databases
  * @param {() => Promise<void>} context.changed loads the page again
  */
-export function machineView(node, { report, problems, isStale, changed }) {
+export function machineView(node, { report, problems, isStale, isAlone, changed }) {
   const isGone = GONE.includes(node.state);
   const state = isStale ? 'unknown' : node.state;
   const troubled = problems.map(({ kind }) => kind);
@@ -48,18 +49,18 @@ export function machineView(node, { report, problems, isStale, changed }) {
     </p>
     ${report && !isGone ? gaugesView(report, troubled) : html`<p class="hint">${t('no_report')}</p>`}
     ${factsView(node, isGone ? undefined : report, troubled)}
-    ${mayManageNodes() ? actionsView(node, isGone, changed) : nothing}
+    ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}
   </section>`;
 }
 
 /** @param {NodeReport} report @param {string[]} troubled the kinds of the node's problems */
 function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_bytes: used, disks }, troubled) {
-  const percent = load === null ? '–' : new Intl.NumberFormat(language, { style: 'percent' }).format(load);
+  const percent = new Intl.NumberFormat(language, { style: 'percent' }).format(load);
   /** @param {NodeReport['disks'][0]} disk */
   const usedShare = ({ free_bytes, total_bytes }) => 1 - free_bytes / total_bytes;
   const fullest = Math.max(...disks.map(usedShare));
   return html`<dl class="gauges">
-    ${gaugeView(t('cpu_load'), t('load_of', { percent, cpus: count(cpus) }), load ?? 0)}
+    ${gaugeView(t('cpu_load'), t('load_of', { percent, cpus: count(cpus) }), load)}
     ${gaugeView(t('memory'), t('used_of', { used: size(used), total: size(memory) }), used / memory)}
     ${disks.map((disk) =>
       gaugeView(
@@ -87,11 +88,10 @@ function gaugeView(name, text, share, isBad = false) {
 
 /** @param {ClusterNode} node @param {NodeReport | undefined} report @param {string[]} troubled */
 function factsView(node, report, troubled) {
-  const databases = node.databases ?? report?.databases ?? null;
   const storage = report?.object_storage;
   /** @type {[string, unknown][]} */
   const facts = [
-    ['awake_databases', databases === null ? null : count(databases)],
+    ['awake_databases', typeof node.databases === 'number' && count(node.databases)],
     ['object_storage', storage && nodeStateView(storage)],
     ['node_version', node.version],
     ['node_address', node.address],
@@ -118,16 +118,16 @@ function certificatesView(certificates, isBad) {
 /**
  * One button drains and undrains, so that it keeps the focus.
  *
- * @param {ClusterNode} node @param {boolean} isGone @param {() => Promise<void>} changed
+ * @param {ClusterNode} node @param {boolean} isAlone @param {() => Promise<void>} changed
  */
-function actionsView(node, isGone, changed) {
+function actionsView(node, isAlone, changed) {
   const action = node.drained ? 'undrain' : 'drain';
   /** @param {string} name @param {() => void} open */
   const button = (name, open) =>
     html`<button class="quiet small ${name}" aria-label="${t(name)} ${node.name}" @click=${open}>${t(name)}</button>`;
   return html`<footer>
-    ${node.drained || !isGone ? button(action, () => askToDrain(node, action, changed)) : nothing}
-    ${isGone ? button('remove_node', () => askToRemove(node, changed)) : nothing}
+    ${node.drained || (node.roles.includes('compute') && !isAlone) ? button(action, () => askToDrain(node, action, changed)) : nothing}
+    ${GONE.includes(node.state) ? button('remove_node', () => askToRemove(node, changed)) : nothing}
   </footer>`;
 }
 

@@ -260,6 +260,7 @@
  * @property {string} kind
  * @property {string | null} node
  * @property {string} message
+ * @property {string} fix
  * @property {string} since
  */
 
@@ -285,12 +286,10 @@
 /**
  * @typedef {object} NodeReport what a node last reported about its machine
  * @property {string} name
- * @property {string} reported_at
  * @property {number} cpus
- * @property {number | null} cpu_load from 0 to 1
+ * @property {number} cpu_load from 0 to 1
  * @property {number} memory_bytes
  * @property {number} memory_used_bytes
- * @property {number | null} databases
  * @property {'ok' | 'failing' | null} object_storage
  * @property {{name: string, total_bytes: number, free_bytes: number}[]} disks
  * @property {{name: string, expires_at: string}[]} certificates
@@ -301,9 +300,9 @@
  * @property {Health['status']} status
  * @property {Problem[]} problems
  * @property {NodeReport[]} nodes
- * @property {{id: number, node: string | null, reachable: boolean, lag_bytes: number | null}[]} safekeepers
- * @property {number | null} snapshot_lag_bytes
- * @property {number | null} archive_lag_seconds
+ * @property {{id: string, node: string | null, reachable: boolean, lag_bytes: number | null}[]} safekeepers
+ * @property {number} snapshot_lag_bytes
+ * @property {number} archive_lag_seconds
  */
 
 /**

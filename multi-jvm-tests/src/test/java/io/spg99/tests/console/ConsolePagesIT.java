@@ -197,8 +197,8 @@ class ConsolePagesIT {
     void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
         String since = "2026-01-02T03:04:05Z";
         List<?> problems =
-                List.of(Map.of("kind", "member", "node", NASTY, "message", NASTY + " is down", "since", since));
-        Map<String, ?> lost = Map.of("name", NASTY, "roles", List.of(NASTY), "state", "down", "since", since);
+                List.of(Map.of("kind", "member", "node", NASTY, "message", NASTY + " is down", "fix", NASTY, "since", since));
+        Map<String, ?> lost = Map.of("name", NASTY, "roles", List.of(NASTY, "compute"), "state", "down", "since", since);
         Map<String, ?> up = Map.of("name", "db1", "roles", List.of("compute"), "state", "up", "drained", false);
         Map<String, ?> drained =
                 Map.of("name", "db1", "roles", List.of("compute"), "state", "drained", "drained", true);
@@ -213,7 +213,7 @@ class ConsolePagesIT {
             check();
             browser.click(".notice a", "Cluster");
             browser.see("[data-problem=member]", NASTY + " is down");
-            browser.see("[data-problem=member]", "What to do");
+            browser.see("[data-problem=member]", "What to do: " + NASTY);
             assertEquals(
                     NASTY,
                     browser.run("return document.querySelector('[data-problem]').dataset.node")

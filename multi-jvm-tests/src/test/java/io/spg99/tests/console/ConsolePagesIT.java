@@ -196,9 +196,10 @@ class ConsolePagesIT {
     @Test
     void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
         String since = "2026-01-02T03:04:05Z";
-        List<?> problems =
-                List.of(Map.of("kind", "member", "node", NASTY, "message", NASTY + " is down", "fix", NASTY, "since", since));
-        Map<String, ?> lost = Map.of("name", NASTY, "roles", List.of(NASTY, "compute"), "state", "down", "since", since);
+        List<?> problems = List.of(
+                Map.of("kind", "member", "node", NASTY, "message", NASTY + " is down", "fix", NASTY, "since", since));
+        Map<String, ?> lost =
+                Map.of("name", NASTY, "roles", List.of(NASTY, "compute"), "state", "down", "since", since);
         Map<String, ?> up = Map.of("name", "db1", "roles", List.of("compute"), "state", "up", "drained", false);
         Map<String, ?> drained =
                 Map.of("name", "db1", "roles", List.of("compute"), "state", "drained", "drained", true);

@@ -48,7 +48,7 @@ export function machineView(node, { report, problems, isStale, isAlone, changed 
       ${node.drained && !node.state.startsWith('drain') ? html`<small class="tag temporary">${t('n_drained')}</small>` : nothing}
     </p>
     ${report && !isGone ? gaugesView(report, troubled) : html`<p class="hint">${t('no_report')}</p>`}
-    ${factsView(node, isGone ? undefined : report, troubled)}
+    ${factsView(node, isGone ? undefined : report, troubled, isStale)}
     ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}
   </section>`;
 }
@@ -86,13 +86,13 @@ function gaugeView(name, text, share, isBad = false) {
   </div>`;
 }
 
-/** @param {ClusterNode} node @param {NodeReport | undefined} report @param {string[]} troubled */
-function factsView(node, report, troubled) {
+/** @param {ClusterNode} node @param {NodeReport | undefined} report @param {string[]} troubled @param {boolean} isStale */
+function factsView(node, report, troubled, isStale) {
   const storage = report?.object_storage;
   /** @type {[string, unknown][]} */
   const facts = [
     ['awake_databases', typeof node.databases === 'number' && count(node.databases)],
-    ['object_storage', storage && nodeStateView(storage)],
+    ['object_storage', storage && nodeStateView(isStale ? 'unknown' : storage)],
     ['node_version', node.version],
     ['node_address', node.address],
   ];
@@ -110,7 +110,7 @@ function certificatesView(certificates, isBad) {
   return html`<details>
     <summary class=${isBad ? 'problem' : ''}>${timeView('first_expiry', certificates[0].expires_at)}</summary>
     <dl class="facts">
-      ${certificates.map(({ name, expires_at }) => html`<div><dt>${name}</dt><dd>${moment(expires_at)}</dd></div>`)}
+      ${certificates.map(({ name, expires_at }) => html`<div><dt>${name}</dt><dd title=${moment(expires_at)}>${ago(expires_at)}</dd></div>`)}
     </dl>
   </details>`;
 }

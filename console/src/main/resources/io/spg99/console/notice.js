@@ -10,7 +10,7 @@ export function noticeView(offersCluster) {
   const { status, health, lastAt } = contact;
   const link = offersCluster && health ? html`<a href="#/cluster">${t('open_cluster')}</a>` : nothing;
   if (isLost()) {
-    return html`<div class="notice lost" role="alert" data-status=${status}>
+    return html`<div class="banner lost" role="alert" data-status=${status}>
       <b>${t(`platform_${status}`)}</b>
       <span>
         ${lastAt ? t(`last_${status}`, { moment: moment(lastAt) }) : nothing} ${t('reconnecting')} ${link}
@@ -21,7 +21,7 @@ export function noticeView(offersCluster) {
     return nothing;
   }
   const [first, ...others] = health?.problems ?? [];
-  return html`<div class="notice" role="status" data-status=${status}>
+  return html`<div class="banner" role="status" data-status=${status}>
     <b>${t('platform_degraded')}</b>
     <span>
       ${first ? `${problemTitle(first)}.` : nothing}

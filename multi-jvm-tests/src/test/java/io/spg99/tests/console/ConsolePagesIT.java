@@ -134,7 +134,7 @@ class ConsolePagesIT {
 
     @Test
     void givenUnsavedInput_whenThePlatformIsLostInAnyWay_thenANoticeComesAndGoesAndTheInputStays() {
-        page("#/databases/demo/app");
+        tabs.open("");
         browser.write("input[name=idle_timeout]", "77m");
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             answers.refuseAll();
@@ -160,14 +160,14 @@ class ConsolePagesIT {
     }
 
     private void seeLoss(String cause, String time) {
-        browser.see(".notice.lost", cause);
-        browser.see(".notice.lost", time);
+        browser.see(".banner.lost", cause);
+        browser.see(".banner.lost", time);
         browser.see(".now .state", "Unknown");
         assertFalse(browser.shows(".now", "Ready for queries"));
     }
 
     private void seeReturn() {
-        browser.see("main:not(:has(.notice.lost)) .now .state:not(.unknown)", "");
+        browser.see("main:not(:has(.banner.lost)) .now .state:not(.unknown)", "");
     }
 
     @Test
@@ -177,7 +177,7 @@ class ConsolePagesIT {
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             answers.refuseAll();
             page("#/keys");
-            browser.see("main:has(.notice.lost) .empty", "Try again");
+            browser.see("main:has(.banner.lost) .empty", "Try again");
         }
         browser.see("td", "in use here");
     }
@@ -210,9 +210,9 @@ class ConsolePagesIT {
             answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
             answers.give("/v2/cluster", cluster);
             answers.give("/v2/nodes", Map.of("items", List.of(up, lost)));
-            browser.see(".notice[data-status=degraded]", NASTY);
+            browser.see(".banner[data-status=degraded]", NASTY);
             check();
-            browser.click(".notice a", "Cluster");
+            browser.click(".banner a", "Cluster");
             browser.see("[data-problem=member]", NASTY + " is down");
             browser.see("[data-problem=member]", "What to do: " + NASTY);
             assertEquals(

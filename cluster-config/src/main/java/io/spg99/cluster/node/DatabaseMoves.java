@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
@@ -30,7 +31,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
 
     private record Started(ShardedDatabases databases, ActorRef<Evacuation.Message> evacuation) {}
 
-    private final NodeContext node;
+    private final ActorSystem<?> system;
     private final NodeStates states = new NodeStates();
     private final Placement placement;
     private final ActorRef<GenerationHost.Request> host;
@@ -43,7 +44,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     /** @param here a generation on this node */
     DatabaseMoves(
             NodeContext node, BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
-        this.node = node;
+        this.system = node.system();
         this.placement = new Placement(here, states);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
@@ -58,7 +59,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     }
 
     /** Must precede {@link #set} and {@link #awaitEnd}. */
-    synchronized void start(ShardedDatabases databases) {
+    synchronized void start(NodeContext node, ShardedDatabases databases) {
         ActorRef<Evacuation.Message> evacuation =
                 node.spawn(Evacuation.create(node.settings().name(), host, databases, states), "evacuation");
         evacuation.tell(new Evacuation.Hosting(hosted));
@@ -74,7 +75,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 started.orElseThrow().evacuation(),
                 Evacuation.AwaitEnd::new,
                 patience.plus(LAST_MOVES),
-                node.system().scheduler());
+                system.scheduler());
     }
 
     /** @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node */

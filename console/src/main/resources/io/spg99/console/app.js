@@ -60,7 +60,7 @@ function pageFor() {
     case 'usage':
       return new LaterPage(async () => new (await import('./usage.js')).UsagePage());
     case 'cluster':
-      return new LaterPage(async () => new (await withStyle('cluster.css', import('./cluster.js'))).ClusterPage());
+      return new LaterPage(async () => new (await withStyle('cluster.css', import('./cluster-page.js'))).ClusterPage());
     case 'page_reads':
       return new LaterPage(async () => new (await import('./storage.js')).StoragePage());
     case 'activity':

@@ -96,8 +96,12 @@ public final class Autoscaler {
         return down(settings, policy, capacity, current, past);
     }
 
-    /** Describes a resource that was short during the whole window, whatever the load; empty if none was. */
+    /** Describes a resource that was short in the window, whatever the load; empty if none was. */
     private static String shortage(AutoscalerSettings settings, List<LoadSample> window) {
+        // Once is enough: a statement that fails frees its memory, so the load never shows what it needed.
+        if (window.stream().anyMatch(LoadSample::outOfMemory)) {
+            return "a statement ran out of memory, ";
+        }
         if (window.stream().allMatch(sample -> sample.waiting() > 0)) {
             return "clients wait for server connections, ";
         }
@@ -137,7 +141,8 @@ public final class Autoscaler {
         }
         Profile smaller = beside(current, -1);
         boolean fits = most.share(capacity.apply(smaller)) < settings.downAt()
-                && past.stream().allMatch(sample -> sample.waiting() == 0 && sample.misses() < settings.missesAt());
+                && past.stream().allMatch(sample -> sample.waiting() == 0 && sample.misses() < settings.missesAt())
+                && past.stream().noneMatch(LoadSample::outOfMemory);
         return fits ? to(smaller, "load " + load) : stay("load " + load + ": " + current + " fits");
     }
 

@@ -43,6 +43,10 @@ final class Autoscaling {
         waitingClients = clients;
     }
 
+    void onLogged(GenerationEvent.Logged logged) {
+        loadWatch.add(logged);
+    }
+
     /** Records the load. The autoscaler decides at every report, except during a handoff. */
     Step.Go onLoad(Existing database, GenerationEvent.Load load) {
         meterLoad(database, load);

@@ -54,7 +54,10 @@ final class ComputeEventHandler {
     Step.Go onEvent(Existing database, GenerationEvent event) {
         // Log lines and statement statistics are kept even if their generation is no longer a child.
         if (event instanceof GenerationEvent.Logged logged) {
-            return Step.act(() -> actor.services().catalog().logged(actor.id(), logged.lines()));
+            return Step.act(() -> {
+                actor.services().catalog().logged(actor.id(), logged.lines());
+                autoscaling.onLogged(logged);
+            });
         }
         if (event instanceof GenerationEvent.Executed executed) {
             return Step.act(() -> statements.save(executed.statements()));

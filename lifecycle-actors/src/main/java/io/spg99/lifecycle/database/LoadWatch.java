@@ -14,12 +14,24 @@ final class LoadWatch {
 
     private record Reported(GenerationEvent.Load load, Instant at) {}
 
+    private static final String OUT_OF_MEMORY = "53200";
+
     private final Duration kept;
     private final Deque<LoadSample> samples = new ArrayDeque<>();
     private Optional<Reported> last = Optional.empty();
 
+    /** The newest generation in which a statement has run out of memory since the last sample; 0 if there is none. */
+    private int outOfMemory;
+
     LoadWatch(Duration kept) {
         this.kept = kept;
+    }
+
+    /** The next sample tells whether these lines report a statement that ran out of memory. */
+    void add(GenerationEvent.Logged logged) {
+        if (logged.lines().stream().anyMatch(line -> line.code().equals(OUT_OF_MEMORY))) {
+            outOfMemory = Math.max(outOfMemory, logged.generation());
+        }
     }
 
     /**
@@ -45,7 +57,9 @@ final class LoadWatch {
                     used / elapsed,
                     load.memory() / (double) (1 << 20),
                     waiting,
-                    evicts ? Math.max(0, load.misses() - before.load().misses()) / elapsed : 0);
+                    evicts ? Math.max(0, load.misses() - before.load().misses()) / elapsed : 0,
+                    outOfMemory == load.generation());
+            outOfMemory = 0;
             int waited = samples.isEmpty() ? 0 : samples.getLast().waiting();
             for (long ago = Math.min(Math.round(elapsed), kept.toSeconds()) - 1; ago > 0; ago--) {
                 samples.addLast(new LoadSample(

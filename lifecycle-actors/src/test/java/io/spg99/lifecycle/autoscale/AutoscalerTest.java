@@ -259,6 +259,24 @@ class AutoscalerTest {
     }
 
     @Test
+    void givenOneStatementThatRanOutOfMemory_thenUpByOneAndNotDownForAMinute() {
+        Autoscaler.Decision up = afterOutOfMemory(2);
+        assertEquals(Optional.of(Profile.L3), up.profile());
+        assertTrue(up.explanation().contains("ran out of memory"), up::explanation);
+        assertEquals(Optional.empty(), afterOutOfMemory(50).profile());
+        assertEquals(Optional.of(Profile.L1), afterOutOfMemory(70).profile());
+    }
+
+    /** The decision for an idle writer of L2. */
+    private static Autoscaler.Decision afterOutOfMemory(int secondsAgo) {
+        List<LoadSample> samples = new ArrayList<>();
+        for (int second = 0; second <= 90; second++) {
+            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, 0, second == 90 - secondsAgo));
+        }
+        return Autoscaler.decide(SETTINGS, ALL, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90));
+    }
+
+    @Test
     void settingsThatWouldFlapAreRefused() {
         assertThrows(
                 IllegalArgumentException.class,

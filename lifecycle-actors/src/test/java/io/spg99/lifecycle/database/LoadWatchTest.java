@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.log.LogLine;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.autoscale.Autoscaler;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -33,6 +34,24 @@ class LoadWatchTest {
 
     private List<Double> cpus() {
         return watch.samples().stream().map(LoadSample::cpus).toList();
+    }
+
+    private void logged(int generation, String code) {
+        watch.add(new GenerationEvent.Logged(generation, List.of(new LogLine(START, "ERROR", code, 1, "failed"))));
+    }
+
+    @Test
+    void givenAnErrorInTheLog_thenOnlyOutOfMemoryInThisGenerationMarksTheNextSample() {
+        load(0, 0, 0);
+        logged(2, "22012");
+        logged(1, "53200");
+        load(1, 0, 0);
+        logged(2, "53200");
+        load(2, 0, 0);
+        load(3, 0, 0);
+        assertEquals(
+                List.of(false, true, false),
+                watch.samples().stream().map(LoadSample::outOfMemory).toList());
     }
 
     @Test

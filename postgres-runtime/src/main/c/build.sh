@@ -26,6 +26,11 @@ describe() {
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
         spg99_lz4) loss="a server without lz4 refuses COMPRESSION lz4" ;;
         spg99_errors) loss="the log of a database shows no statement beside an error" ;;
+        spg99_memory)
+            # The compiler must not turn the library's own malloc into calls of it.
+            options="$options -fno-builtin"
+            loss="only a cgroup limits the memory of a database"
+            ;;
         spg99_notable)
             options="$options -D_GNU_SOURCE"
             loss="the history of a database lists no notable commits"

@@ -109,6 +109,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
+#define ERRCODE_OUT_OF_MEMORY 8389                  /* 53200 */
 #define ERRCODE_PROGRAM_LIMIT_EXCEEDED 261          /* 54000 */
 #define ERRCODE_CANT_CHANGE_RUNTIME_PARAM 33685829  /* 55P02 */
 #define ERRCODE_LOCK_NOT_AVAILABLE 50463045         /* 55P03 */
@@ -162,6 +163,9 @@ extern void pg_re_throw(void) __attribute__((noreturn));
 
 ENUM_TYPE(BackendType);
 #define B_INVALID 0 /* the postmaster has this type */
+#define B_BACKEND 1
+#define B_AUTOVAC_WORKER 3
+#define B_BG_WORKER 4
 #define B_STARTUP 11
 
 #define SECURITY_LOCAL_USERID_CHANGE 1
@@ -173,6 +177,8 @@ ENUM_TYPE(BackendType);
 extern BackendType MyBackendType;
 extern int PostmasterPid;
 extern volatile uint32_t InterruptHoldoffCount;
+extern volatile uint32_t CritSectionCount;
+extern int NBuffers;
 extern Oid MyDatabaseId;
 extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
@@ -182,6 +188,7 @@ extern volatile int QueryCancelPending;
 extern volatile int ProcDiePending;
 extern Oid GetUserId(void);
 extern Oid GetSessionUserId(void);
+extern Oid GetAuthenticatedUserId(void);
 extern bool superuser(void);
 extern void GetUserIdAndSecContext(Oid *user, int *context);
 extern void SetUserIdAndSecContext(Oid user, int context);
@@ -850,9 +857,13 @@ ENUM_TYPE(GucSource);
 
 #define GUC_CUSTOM_PLACEHOLDER 0x0200
 #define GUC_SUPERUSER_ONLY 0x0400
+#define GUC_UNIT_MB 0x04000000
 
 typedef struct guc_stack GucStack;
 typedef struct ArrayType ArrayType;
+typedef bool (*GucIntCheckHook)(int *value, void **extra, GucSource source);
+typedef void (*GucIntAssignHook)(int value, void *extra);
+typedef const char *(*GucShowHook)(void);
 
 struct config_generic
 {
@@ -905,6 +916,9 @@ extern char *ShowGUCOption(struct config_generic *record, bool use_units);
 extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
+extern void DefineCustomIntVariable(const char *name, const char *description, const char *details, int *variable,
+                                    int initial, int least, int most, GucContext context, int flags,
+                                    GucIntCheckHook check, GucIntAssignHook assign, GucShowHook show);
 extern void guc_free(void *pointer);
 extern char *ExtractSetVariableArgs(VariableSetStmt *statement);
 extern ArrayType *GUCArrayAdd(ArrayType *array, const char *name, const char *value);
@@ -936,6 +950,7 @@ ENUM_TYPE(XactEvent);
 ENUM_TYPE(SubXactEvent);
 #define SUBXACT_EVENT_ABORT_SUB 2
 
+typedef int64_t TimestampTz;
 typedef void (*XactCallback)(XactEvent event, void *argument);
 typedef void (*SubXactCallback)(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *argument);
 
@@ -947,6 +962,7 @@ extern bool IsTransactionBlock(void);
 extern TransactionId GetTopTransactionIdIfAny(void);
 extern void RegisterSubXactCallback(SubXactCallback callback, void *argument);
 extern SubTransactionId GetCurrentSubTransactionId(void);
+extern TimestampTz GetCurrentStatementStartTimestamp(void);
 extern void StartTransactionCommand(void);
 extern void CommitTransactionCommand(void);
 extern void AbortCurrentTransaction(void);

@@ -21,11 +21,14 @@ record CgroupCheck(Target target) implements Check {
         }
         Optional<Long> running = target.runningProcess();
         String who = running.isPresent() ? "the running node" : "a node that is started from this shell";
+        String missing = target.settings().getBoolean("spg99.compute.limit-memory")
+                ? "no CPU limit (the memory limit needs no cgroup)"
+                : "no CPU or memory limit";
         return List.of(
                 Cgroups.areAvailableTo(running.orElse(ProcessHandle.current().pid()))
                         ? ok(who + " can limit the CPU and memory of each database")
                         : warning(
-                                who + " has no writable cgroup v2, so databases have no CPU or memory limit",
+                                who + " has no writable cgroup v2, so databases have " + missing,
                                 "run it as the package's systemd service, or delegate a cgroup to it"));
     }
 }

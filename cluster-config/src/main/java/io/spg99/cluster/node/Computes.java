@@ -124,6 +124,7 @@ public final class Computes {
                         .withProfiles(config)
                         .withStartsAtOnce(startsAtOnce(config))
                         .withPorts(SettingsFile.computePorts(config))
+                        .withMemoryLimit(config.getBoolean("spg99.compute.limit-memory"))
                         .withExtensions(config.getStringList("spg99.compute.extensions")));
         resources.addFirst(compute);
         compute.sweep();

@@ -78,6 +78,7 @@ public class ComputeNode implements AutoCloseable {
         // This library loads pg_stat_statements itself, so it must come first.
         Optional<Path> statisticsLimit =
                 statistics.isPresent() ? NativeLibrary.install("spg99_statistics", libraries) : Optional.empty();
+        MemoryLimit memory = MemoryLimit.install(settings, libraries);
         List<String> preloaded = Stream.of(
                         guard.map(Path::toString),
                         // This library reports the state of a client's session to the Gateway.
@@ -86,16 +87,17 @@ public class ComputeNode implements AutoCloseable {
                         NativeLibrary.install("spg99_lz4", libraries).map(Path::toString),
                         NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
                         NativeLibrary.install("spg99_notable", libraries).map(Path::toString),
+                        memory.library().map(Path::toString),
                         statisticsLimit.map(Path::toString),
                         statistics)
                 .flatMap(Optional::stream)
                 .toList();
-        ServerConfiguration configuration =
-                new ServerConfiguration(settings, user, preloaded, TlsFiles.copy(tls, runDirectory.tls(), user));
+        ServerConfiguration configuration = new ServerConfiguration(
+                settings, user, preloaded, memory, TlsFiles.copy(tls, runDirectory.tls(), user));
 
         this.logs = new ServerLogs(runDirectory, binaries, clock);
-        this.launcher =
-                new PostgresLauncher(binaries, user, images, runDirectory, logs, settings, limits, guard.isPresent());
+        this.launcher = new PostgresLauncher(
+                binaries, user, images, runDirectory, logs, settings, limits, memory, guard.isPresent());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
@@ -142,7 +144,7 @@ public class ComputeNode implements AutoCloseable {
         }
     }
 
-    /** Whether cgroups enforce a profile's CPU and memory here. Otherwise only PostgreSQL's own settings limit them. */
+    /** Whether cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */
     public boolean enforcesLimits() {
         return limits.isPresent();
     }

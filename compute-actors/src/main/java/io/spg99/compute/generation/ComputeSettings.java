@@ -20,6 +20,7 @@ import java.util.List;
  * @param stopDeadline      for an orderly stop, in which PostgreSQL waits for the Safekeepers; after that it is killed
  * @param extensions        that owners of databases may create, beside those that SPG99 knows to be harmless
  * @param ports             from which each server gets one
+ * @param limitsMemory      whether a statement fails that would take its server beyond the profile's memory
  */
 public record ComputeSettings(
         String listenHost,
@@ -32,10 +33,39 @@ public record ComputeSettings(
         Duration configureDeadline,
         Duration stopDeadline,
         List<String> extensions,
-        PortRange ports) {
+        PortRange ports,
+        boolean limitsMemory) {
 
     public ComputeSettings {
         extensions = List.copyOf(extensions);
+    }
+
+    /** With the memory limit. */
+    public ComputeSettings(
+            String listenHost,
+            String publicHost,
+            Profile spareProfile,
+            int mostConnections,
+            int startsAtOnce,
+            Duration prepareDeadline,
+            Duration startDeadline,
+            Duration configureDeadline,
+            Duration stopDeadline,
+            List<String> extensions,
+            PortRange ports) {
+        this(
+                listenHost,
+                publicHost,
+                spareProfile,
+                mostConnections,
+                startsAtOnce,
+                prepareDeadline,
+                startDeadline,
+                configureDeadline,
+                stopDeadline,
+                extensions,
+                ports,
+                true);
     }
 
     /** With the default ports. */
@@ -118,7 +148,8 @@ public record ComputeSettings(
                 configureDeadline,
                 stopDeadline,
                 extensions,
-                ports);
+                ports,
+                limitsMemory);
     }
 
     public ComputeSettings withStartsAtOnce(int starts) {
@@ -133,7 +164,8 @@ public record ComputeSettings(
                 configureDeadline,
                 stopDeadline,
                 extensions,
-                ports);
+                ports,
+                limitsMemory);
     }
 
     public ComputeSettings withPorts(PortRange range) {
@@ -148,7 +180,24 @@ public record ComputeSettings(
                 configureDeadline,
                 stopDeadline,
                 extensions,
-                range);
+                range,
+                limitsMemory);
+    }
+
+    public ComputeSettings withMemoryLimit(boolean on) {
+        return new ComputeSettings(
+                listenHost,
+                publicHost,
+                spareProfile,
+                mostConnections,
+                startsAtOnce,
+                prepareDeadline,
+                startDeadline,
+                configureDeadline,
+                stopDeadline,
+                extensions,
+                ports,
+                on);
     }
 
     public ComputeSettings withExtensions(List<String> names) {
@@ -163,6 +212,7 @@ public record ComputeSettings(
                 configureDeadline,
                 stopDeadline,
                 names,
-                ports);
+                ports,
+                limitsMemory);
     }
 }

@@ -37,6 +37,7 @@ final class PostgresLauncher {
     private final ServerLogs logs;
     private final ComputeSettings settings;
     private final Optional<Cgroups> limits;
+    private final MemoryLimit memory;
     private final boolean guarded;
 
     PostgresLauncher(
@@ -47,6 +48,7 @@ final class PostgresLauncher {
             ServerLogs logs,
             ComputeSettings settings,
             Optional<Cgroups> limits,
+            MemoryLimit memory,
             boolean guarded) {
         this.binaries = binaries;
         this.user = user;
@@ -55,6 +57,7 @@ final class PostgresLauncher {
         this.logs = logs;
         this.settings = settings;
         this.limits = limits;
+        this.memory = memory;
         this.guarded = guarded;
     }
 
@@ -96,13 +99,13 @@ final class PostgresLauncher {
             throws IOException {
         Path pgdata = run.pgdata(spec);
         return PostgresProcess.start(
-                new PostgresProcess.Launch(binaries, user, pgdata, images.environment(pgdata), parameters, false, log));
+                new PostgresProcess.Launch(binaries, user, pgdata, environment(pgdata), parameters, false, log));
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
     PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, directory, images.environment(directory), Map.of(), true, log));
+        return PostgresProcess.start(
+                new PostgresProcess.Launch(binaries, user, directory, environment(directory), Map.of(), true, log));
     }
 
     /** Lets a held server listen and start its first processes, in the generation's directory. */
@@ -140,6 +143,10 @@ final class PostgresLauncher {
 
     void removeLimits(GenerationSpec spec) {
         limits.ifPresent(groups -> groups.remove(groupName(spec)));
+    }
+
+    private Map<String, String> environment(Path pgdata) throws IOException {
+        return memory.addTo(images.environment(pgdata), pgdata);
     }
 
     private Map<String, String> listenParameters(GenerationSpec spec, int port) throws IOException {

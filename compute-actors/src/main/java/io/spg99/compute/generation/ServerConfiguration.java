@@ -21,13 +21,16 @@ final class ServerConfiguration {
     private final ComputeSettings settings;
     private final OsUser user;
     private final List<String> preloaded;
+    private final MemoryLimit memory;
     private final TlsFiles tls;
 
     /** @param preloaded libraries, the guard first: paths, or names of PostgreSQL's own */
-    ServerConfiguration(ComputeSettings settings, OsUser user, List<String> preloaded, TlsFiles tls) {
+    ServerConfiguration(
+            ComputeSettings settings, OsUser user, List<String> preloaded, MemoryLimit memory, TlsFiles tls) {
         this.settings = settings;
         this.user = user;
         this.preloaded = preloaded;
+        this.memory = memory;
         this.tls = tls;
     }
 
@@ -83,6 +86,7 @@ final class ServerConfiguration {
                 # Size.
                 shared_buffers = %dMB
                 work_mem = %dMB
+                %s
                 # For one process. The disk is shared with other databases.
                 temp_file_limit = %s
                 huge_pages = off
@@ -159,6 +163,7 @@ final class ServerConfiguration {
                 profile.maxConnections(),
                 profile.sharedBuffersMb(),
                 profile.workMemMb(),
+                memory.setting(profile),
                 profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
                 SafekeeperId.QUORUM,
                 standbys,

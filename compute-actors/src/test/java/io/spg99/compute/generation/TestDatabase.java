@@ -49,6 +49,7 @@ final class TestDatabase {
     Lsn end;
     WalProvider wal;
     ComputeSettings settings = ComputeSettings.defaults();
+    Profile profile = Profile.L1;
     /** Version of the managed configuration that the next generation is told of. */
     int known;
 
@@ -90,17 +91,7 @@ final class TestDatabase {
             this.generation = generation;
             this.node = node;
             this.spec = new GenerationSpec(
-                    id,
-                    name,
-                    role,
-                    image,
-                    base,
-                    generation,
-                    known,
-                    Profile.L1,
-                    OptionalInt.empty(),
-                    0,
-                    Optional.empty());
+                    id, name, role, image, base, generation, known, profile, OptionalInt.empty(), 0, Optional.empty());
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }

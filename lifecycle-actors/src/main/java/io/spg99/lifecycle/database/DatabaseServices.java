@@ -26,7 +26,7 @@ import org.apache.pekko.actor.typed.Behavior;
  * @param pools      who uses the database
  * @param pageservers who makes the snapshots
  * @param profiles   what the names of sizes stand for
- * @param enforced   processors and memory of a profile are enforced, not only PostgreSQL's settings
+ * @param enforced   whether cgroups enforce the CPU and memory of a profile
  * @param workerId   name of this node, as users see it
  */
 public record DatabaseServices(

@@ -23,7 +23,7 @@ import java.util.Optional;
  * @param idleTimeout  as {@link IdleTimeout#format}
  * @param scaleReason why {@code targetProfile} was chosen, if it was
  * @param autoscaleDecision what the autoscaler found when it last looked
- * @param profileEnforcement {@code cgroup}, or {@code settings} if only PostgreSQL's settings hold it to its profile
+ * @param profileEnforcement {@code cgroup}, or {@code settings} if its CPU time is not limited
  * @param poolMode of clients that do not ask for the other one
  * @param minProfileChosen see {@link Tunables}, also for {@code maxProfileChosen}
  * @param walLsn       end of the WAL that the quorum has, {@code %X/%X}

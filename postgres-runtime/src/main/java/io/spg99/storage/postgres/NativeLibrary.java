@@ -11,9 +11,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Our native libraries for PostgreSQL processes, from the class path onto disk. */
 public final class NativeLibrary {
+
+    /** What the dynamic linker takes as it is. It also replaces words that begin with a dollar sign. */
+    private static final Pattern PLAIN = Pattern.compile("[^\\s:$]+");
 
     private NativeLibrary() {}
 
@@ -41,6 +45,23 @@ public final class NativeLibrary {
             Files.move(aside, library, StandardCopyOption.ATOMIC_MOVE);
         }
         return Optional.of(library);
+    }
+
+    /**
+     * Returns what stands for an installed library in {@code LD_PRELOAD}. The dynamic linker splits that variable at
+     * spaces and colons and has no quotes, so a path with such characters is reached by a link in {@code pgdata}.
+     *
+     * @param pgdata where the server starts, as {@link PostgresProcess} does
+     */
+    public static String preloadEntry(String name, Path library, Path pgdata) throws IOException {
+        if (PLAIN.matcher(library.toString()).matches()) {
+            return library.toString();
+        }
+        Path link = pgdata.resolve(name + ".so");
+        if (!Files.isSymbolicLink(link)) {
+            Files.createSymbolicLink(link, library);
+        }
+        return "./" + link.getFileName();
     }
 
     private static String digest(byte[] content) {

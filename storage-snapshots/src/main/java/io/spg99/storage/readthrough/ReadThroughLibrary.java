@@ -2,22 +2,14 @@ package io.spg99.storage.readthrough;
 
 import io.spg99.storage.postgres.NativeLibrary;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** The library that is preloaded into PostgreSQL. */
 public final class ReadThroughLibrary {
 
     private static final String NAME = "spg99_readthrough";
-
-    /** In a data directory, if it is needed. */
-    private static final String LINK = "spg99_readthrough.so";
-
-    /** What the linker takes as it is. It also replaces words that begin with a dollar sign. */
-    private static final Pattern PLAIN = Pattern.compile("[^\\s:$]+");
 
     private final Path path;
 
@@ -36,24 +28,15 @@ public final class ReadThroughLibrary {
 
     /**
      * What PostgreSQL must have in its environment. The presence map must be there before it opens its first relation, which
-     * a server that is held does not do. The dynamic linker splits the library's name at spaces and colons and has no quotes: a path
-     * with such characters is reached by a link in {@code pgdata}.
+     * a server that is held does not do.
      *
      * @param shared as in {@link ReadThrough#prepare}
      * @param pgdata where the server starts, as {@link io.spg99.storage.postgres.PostgresProcess} does
      */
     public Map<String, String> environment(Path shared, Path pgdata) throws IOException {
-        String preload = path.toString();
-        if (!PLAIN.matcher(preload).matches()) {
-            Path link = pgdata.resolve(LINK);
-            if (!Files.isSymbolicLink(link)) {
-                Files.createSymbolicLink(link, path);
-            }
-            preload = "./" + LINK;
-        }
         return Map.of(
                 "LD_PRELOAD",
-                preload,
+                NativeLibrary.preloadEntry(NAME, path, pgdata),
                 "SPG99_READTHROUGH",
                 shared.toAbsolutePath().toString());
     }

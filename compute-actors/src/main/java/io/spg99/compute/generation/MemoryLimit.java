@@ -1,0 +1,44 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.postgres.NativeLibrary;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Keeps a server that needs too much memory from harming the node. The library {@code spg99_memory} fails the
+ * statement that would exceed the profile. If the machine runs out of memory anyway, the kernel kills a process of one
+ * server before it kills the node, which would end all servers.
+ *
+ * @param library empty if the limit is turned off, or the library was not built
+ */
+record MemoryLimit(Optional<Path> library) {
+
+    private static final String NAME = "spg99_memory";
+
+    /** The postmaster gives each of its children the highest score. Raising a score needs no privilege. */
+    private static final Map<String, String> KILLED_FIRST =
+            Map.of("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PG_OOM_ADJUST_VALUE", "1000");
+
+    static MemoryLimit install(ComputeSettings settings, Path libraries) throws IOException {
+        return new MemoryLimit(settings.limitsMemory() ? NativeLibrary.install(NAME, libraries) : Optional.empty());
+    }
+
+    /** Returns the line of {@code postgresql.conf} that sets the limit, or an empty string. */
+    String setting(Profile profile) {
+        return library.isPresent() ? "spg99.memory_limit = " + profile.memoryMb() + "MB" : "";
+    }
+
+    /** Returns a copy of a server's environment with what the limit needs. Blocks. */
+    Map<String, String> addTo(Map<String, String> environment, Path pgdata) throws IOException {
+        Map<String, String> all = new HashMap<>(environment);
+        all.putAll(KILLED_FIRST);
+        if (library.isPresent()) {
+            String entry = NativeLibrary.preloadEntry(NAME, library.get(), pgdata);
+            all.merge("LD_PRELOAD", entry, (others, own) -> others + ":" + own);
+        }
+        return all;
+    }
+}

@@ -15,6 +15,9 @@
 /* The name of a deferred statement while it is being prepared. */
 #define CANDIDATE "spg99:candidate"
 
+/* A prepared statement keeps at most this many bytes of the other statements in its query. */
+#define MAX_OTHER_TEXT 16384
+
 /* Other characters would depend on client_encoding when the Gateway sends the text again. */
 static bool
 is_ascii(const char *text, size_t length)
@@ -25,13 +28,23 @@ is_ascii(const char *text, size_t length)
     return true;
 }
 
+/* Returns the statement's own part of a query that may have several. */
+static const char *
+own_text(const PlannedStmt *planned, const char *query, size_t *length)
+{
+    const char *text = query + (planned->stmt_location > 0 ? planned->stmt_location : 0);
+
+    *length = planned->stmt_len > 0 ? (size_t) planned->stmt_len : strlen(text);
+    return text;
+}
+
 /* pg_prepared_statements has the whole query for each statement in it. This sends the statement's own part. */
 static void
 report_prepared(const PlannedStmt *planned, const char *query)
 {
     const char *name = ((const PrepareStmt *) planned->utilityStmt)->name;
-    const char *text = query + (planned->stmt_location > 0 ? planned->stmt_location : 0);
-    size_t length = planned->stmt_len > 0 ? (size_t) planned->stmt_len : strlen(text);
+    size_t length;
+    const char *text = own_text(planned, query, &length);
     char head[NAMEDATALEN + 2];
 
     if (length > MAX_CHANGE_TEXT || !is_ascii(text, length) || !is_ascii(name, strlen(name)))
@@ -67,6 +80,24 @@ prepare(PrepareStmt *statement, const char *text)
 
     state->p_sourcetext = text;
     PrepareQuery(state, statement, 0, 0);
+}
+
+/*
+ * PostgreSQL copies the whole query for each PREPARE in it, so a script of some thousand would exceed the memory limit.
+ * This prepares such a statement again from its own text. The first attempt has reported errors at the right position.
+ */
+static void
+forget_other_text(const PlannedStmt *planned, const char *query)
+{
+    size_t length;
+    const char *text = own_text(planned, query, &length);
+    char *own;
+
+    if (strnlen(query, length + MAX_OTHER_TEXT + 1) <= length + MAX_OTHER_TEXT || starts_with(query, DEFERRED))
+        return;
+    own = pnstrdup(text, length);
+    DropPreparedStatement(((const PrepareStmt *) planned->utilityStmt)->name, true);
+    prepare((PrepareStmt *) parse_first(own), own);
 }
 
 static void

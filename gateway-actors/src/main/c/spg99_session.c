@@ -679,6 +679,8 @@ session_utility(
         next_utility_hook(statement, query, read_only, context, parameters_, environment, destination, completion);
     else
         standard_ProcessUtility(statement, query, read_only, context, parameters_, environment, destination, completion);
+    if (node->type == T_PrepareStmt)
+        forget_other_text(statement, query);
     if (reported)
         report_utility(statement, query);
 }

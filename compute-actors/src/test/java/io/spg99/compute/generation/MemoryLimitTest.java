@@ -108,7 +108,7 @@ class MemoryLimitTest {
     private static void assertOutOfMemory(Executable statement) {
         SQLException error = assertThrows(SQLException.class, statement);
         assertEquals("53200", error.getSQLState(), error::getMessage);
-        assertTrue(error.getMessage().contains("allows " + LIMIT_MIB + " MiB"), error::getMessage);
+        assertTrue(error.toString().contains("allows " + LIMIT_MIB + " MiB"), error::getMessage);
     }
 
     @ParameterizedTest

@@ -4,11 +4,7 @@ import com.typesafe.config.Config;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
-import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
-import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -18,10 +14,12 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
+import io.spg99.lifecycle.database.DatabaseWarmUp;
 import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
@@ -44,7 +42,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +65,9 @@ final class ComputeRole {
     private final HistoryGate gate;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
+    private final StorageLags lags;
     private final DatabaseMoves moves;
+    private final CompletableFuture<Void> open = new CompletableFuture<>();
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
@@ -85,7 +84,9 @@ final class ComputeRole {
                 storage.objects(),
                 node.settings().secrets().systemTimeline(),
                 node.settings().member().recovery());
-        this.moves = new DatabaseMoves(node, this::localGeneration);
+        this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
+        lags.bindTo(node.resources().meters());
+        this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
         this.services = startServices();
     }
 
@@ -118,13 +119,25 @@ final class ComputeRole {
                                 usage)
                         .with(history(systemTimeline.recovery())),
                 moves.states());
-        moves.start(databases);
-        drain.control(moves);
+        moves.start(node, databases);
+        // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
+        CompletionStage<?> warm = node.settings().member().seeds().isEmpty()
+                ? CompletableFuture.completedStage(true)
+                : DatabaseWarmUp.run(node.system(), services, node.resources().blocking());
+        warm.thenRun(() -> {
+            drain.control(moves);
+            open.complete(null);
+        });
         return databases;
     }
 
+    /** Completes when databases can move to this node, unless it is drained. */
+    CompletableFuture<Void> open() {
+        return open;
+    }
+
     private HistoryServices history(int recovery) {
-        return new HistoryServices(histories, recovery, gate::whyNoSeals);
+        return new HistoryServices(histories, recovery, gate::whyNoSeals, lags);
     }
 
     private DatabaseServices startServices() {
@@ -135,7 +148,8 @@ final class ComputeRole {
                         profile -> io.spg99.compute.generation.Profile.named(profile.name(), config)));
         ComputeNode compute = storage.compute().orElseThrow();
         return new DatabaseServices(
-                base -> WalQuorum.create(base, discovery.safekeepers(), WalQuorumSettings.DEFAULT),
+                base -> WalQuorum.create(
+                        base, discovery.safekeepers(), WalQuorumSettings.DEFAULT, lags.quorumReporter()),
                 moves.placement(),
                 owner -> ConnectionPools.create(
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
@@ -163,13 +177,6 @@ final class ComputeRole {
                 // The system database gets the timeline of the last recovery from its singleton.
                 Optional.of(history(0)),
                 moves.placement());
-    }
-
-    private Behavior<GenerationCommand> localGeneration(GenerationSpec spec, ActorRef<GenerationEvent> owner) {
-        ComputeNode compute = storage.compute().orElseThrow();
-        return SystemDatabase.ID.equals(spec.databaseId())
-                ? ComputeGeneration.createUrgent(spec, compute, owner)
-                : ComputeGeneration.create(spec, compute, owner);
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.compute.generation.ComputeGeneration;
+import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationHost;
@@ -19,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
@@ -30,7 +33,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
 
     private record Started(ShardedDatabases databases, ActorRef<Evacuation.Message> evacuation) {}
 
-    private final NodeContext node;
+    private final ActorSystem<?> system;
     private final NodeStates states = new NodeStates();
     private final Placement placement;
     private final ActorRef<GenerationHost.Request> host;
@@ -40,10 +43,12 @@ final class DatabaseMoves implements GenerationHost.Listener {
     /** Empty until the node hosts Database actors. */
     private Optional<Started> started = Optional.empty();
 
-    /** @param here a generation on this node */
-    DatabaseMoves(
-            NodeContext node, BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here) {
-        this.node = node;
+    DatabaseMoves(NodeContext node, ComputeNode compute) {
+        BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here =
+                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
+                        ? ComputeGeneration.createUrgent(spec, compute, owner)
+                        : ComputeGeneration.create(spec, compute, owner);
+        this.system = node.system();
         this.placement = new Placement(here, states);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
@@ -58,7 +63,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     }
 
     /** Must precede {@link #set} and {@link #awaitEnd}. */
-    synchronized void start(ShardedDatabases databases) {
+    synchronized void start(NodeContext node, ShardedDatabases databases) {
         ActorRef<Evacuation.Message> evacuation =
                 node.spawn(Evacuation.create(node.settings().name(), host, databases, states), "evacuation");
         evacuation.tell(new Evacuation.Hosting(hosted));
@@ -74,7 +79,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 started.orElseThrow().evacuation(),
                 Evacuation.AwaitEnd::new,
                 patience.plus(LAST_MOVES),
-                node.system().scheduler());
+                system.scheduler());
     }
 
     /** @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node */

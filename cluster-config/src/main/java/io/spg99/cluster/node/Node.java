@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -64,6 +65,8 @@ public final class Node {
     private final StorageDiscovery discovery;
     private final NodeHealth health;
     private final Drain drain;
+    private final Optional<Revocations> revocations;
+    private final NodeList nodes;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;
@@ -79,11 +82,13 @@ public final class Node {
         this.system = context.system();
         this.journal = journal;
         this.drain = new Drain(context.config());
+        this.revocations = Revocations.start(context);
+        this.nodes = NodeList.start(context, drain, revocations);
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
-        this.health = new NodeHealth(context, discovery, safekeepers);
+        this.health = new NodeHealth(context, discovery, safekeepers, drain);
         this.gateway = new GatewayRole(context, processGateway);
-        this.control = new ControlRole(context, health);
+        this.control = new ControlRole(context, health, nodes, revocations);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 
@@ -138,6 +143,8 @@ public final class Node {
         return Map.of(
                 Membership.NAME,
                 settings.name(),
+                Membership.GATEWAY_PORT,
+                settings.doors().gateway(),
                 "spg99.lifecycle.default-idle-timeout",
                 settings.idleTimeout(),
                 database + "properties.url",
@@ -155,9 +162,12 @@ public final class Node {
         boolean tls = settings.member().tls().isPresent();
         watchControlNodes();
         discovery.start();
+        health.start(nodes);
         if (tls) {
             startCertificateRenewal();
+            RefusalProbe.start(context, waiting);
         }
+        context.pki().authority().ifPresent(ca -> OwnRenewal.schedule(context, ca));
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
         }
@@ -206,7 +216,8 @@ public final class Node {
         if (!settings.has(Role.CONTROL)) {
             LostControl.follow(system, settings.member().seeds(), blocking);
         } else if (!settings.member().seeds().isEmpty()) {
-            ClusterBootstrap.follow(system, settings.member(), settings.data().resolve("controls"), blocking);
+            ClusterBootstrap.follow(
+                    system, settings.member(), settings.data().resolve("controls"), nodes::removedAddresses, blocking);
         }
     }
 
@@ -222,7 +233,10 @@ public final class Node {
                             Clock.systemUTC()),
                     "certificate-renewal");
         }
-        context.pki().authority().ifPresent(ca -> context.spawn(CertificateIssuer.create(ca), "certificate-issuer"));
+        context.pki()
+                .authority()
+                .ifPresent(ca ->
+                        context.spawn(CertificateIssuer.create(ca, revocations.orElseThrow()), "certificate-issuer"));
     }
 
     private void connectSystemDatabase(Optional<ComputeRole> compute, StartupWait wait) {
@@ -248,6 +262,7 @@ public final class Node {
         if (settings.has(Role.CONTROL)) {
             control.start(catalog, databases, gate, metering.usage());
         }
+        compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));
     }
 
     private void onLostCompute() {
@@ -280,7 +295,7 @@ public final class Node {
 
     /** The health of each of the node's roles. */
     public SortedMap<String, Health.RoleHealth> health() {
-        return health.health();
+        return health.roles();
     }
 
     /**
@@ -289,6 +304,11 @@ public final class Node {
      */
     public SortedMap<String, Health.RoleHealth> readiness() {
         return health.readiness();
+    }
+
+    /** What is wrong: on a control node in the whole cluster, and otherwise on this node. */
+    public List<Health.Problem> problems() {
+        return health.problems();
     }
 
     /** Completes when the ActorSystem has ended: after {@link #stop}, or when the cluster has removed this node. */

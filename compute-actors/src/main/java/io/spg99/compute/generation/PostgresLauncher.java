@@ -39,6 +39,7 @@ final class PostgresLauncher {
     private final Optional<Cgroups> limits;
     private final MemoryLimit memory;
     private final boolean guarded;
+    private final TlsFiles tls;
 
     PostgresLauncher(
             PostgresBinaries binaries,
@@ -49,7 +50,8 @@ final class PostgresLauncher {
             ComputeSettings settings,
             Optional<Cgroups> limits,
             MemoryLimit memory,
-            boolean guarded) {
+            boolean guarded,
+            TlsFiles tls) {
         this.binaries = binaries;
         this.user = user;
         this.images = images;
@@ -59,6 +61,7 @@ final class PostgresLauncher {
         this.limits = limits;
         this.memory = memory;
         this.guarded = guarded;
+        this.tls = tls;
     }
 
     /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
@@ -98,13 +101,13 @@ final class PostgresLauncher {
     PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
             throws IOException {
         Path pgdata = run.pgdata(spec);
-        return PostgresProcess.start(
+        return tls.start(
                 new PostgresProcess.Launch(binaries, user, pgdata, environment(pgdata), parameters, false, log));
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
     PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return PostgresProcess.start(
+        return tls.start(
                 new PostgresProcess.Launch(binaries, user, directory, environment(directory), Map.of(), true, log));
     }
 

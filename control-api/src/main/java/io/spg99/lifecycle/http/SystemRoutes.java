@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -21,10 +22,10 @@ final class SystemRoutes {
 
     private final Health health;
     private final PrometheusMeterRegistry meters;
-    private final String ca;
+    private final Supplier<String> ca;
     private final ByteString openApi = resource("openapi.json");
 
-    SystemRoutes(Health health, PrometheusMeterRegistry meters, String ca) {
+    SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
         this.health = health;
         this.meters = meters;
         this.ca = ca;
@@ -60,8 +61,12 @@ final class SystemRoutes {
         }
         SortedMap<String, Health.RoleHealth> roles = health.roles();
         boolean live = roles.values().stream().allMatch(Health.RoleHealth::live);
-        boolean ready = live && roles.values().stream().allMatch(Health.RoleHealth::ready);
+        List<Health.Problem> problems = health.problems();
+        Health.Status status = Health.Status.of(roles, problems);
+        boolean ready = status != Health.Status.UNAVAILABLE;
         Map<String, Object> json = new LinkedHashMap<>();
+        json.put("status", status);
+        json.put("problems", problems);
         json.put("live", live);
         json.put("ready", ready);
         json.put("roles", roles);
@@ -77,7 +82,7 @@ final class SystemRoutes {
 
     private CompletionStage<HttpResponse> ca(ApiRequest request) {
         return CompletableFuture.completedStage(HttpResponse.create()
-                .withEntity(ContentTypes.parse("application/x-pem-file"), ByteString.fromString(ca)));
+                .withEntity(ContentTypes.parse("application/x-pem-file"), ByteString.fromString(ca.get())));
     }
 
     private CompletionStage<HttpResponse> metrics(ApiRequest request) {

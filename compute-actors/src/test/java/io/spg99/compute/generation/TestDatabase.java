@@ -52,6 +52,7 @@ final class TestDatabase {
     TlsIdentity identity = platform.compute();
     TlsIdentity safekeeperIdentity = platform.safekeeper();
     ComputeSettings settings = ComputeSettings.defaults();
+    Profile profile = Profile.L1;
     /** Version of the managed configuration that the next generation is told of. */
     int known;
 
@@ -93,17 +94,7 @@ final class TestDatabase {
             this.generation = generation;
             this.node = node;
             this.spec = new GenerationSpec(
-                    id,
-                    name,
-                    role,
-                    image,
-                    base,
-                    generation,
-                    known,
-                    Profile.L1,
-                    OptionalInt.empty(),
-                    0,
-                    Optional.empty());
+                    id, name, role, image, base, generation, known, profile, OptionalInt.empty(), 0, Optional.empty());
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }

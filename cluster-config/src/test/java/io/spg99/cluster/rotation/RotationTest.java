@@ -60,8 +60,14 @@ class RotationTest {
         nodes.after = (node, step) -> assertWorks();
         coordinator = new Coordinator(
                 nodes,
-                (old, next) -> { sealedWith = next; return CompletableFuture.completedStage(next); },
-                next -> { recordedCa = next; return CompletableFuture.completedStage(next); },
+                (old, next) -> {
+                    sealedWith = next;
+                    return CompletableFuture.completedStage(next);
+                },
+                next -> {
+                    recordedCa = next;
+                    return CompletableFuture.completedStage(next);
+                },
                 Runnable::run);
     }
 

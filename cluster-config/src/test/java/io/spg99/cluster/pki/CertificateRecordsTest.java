@@ -192,7 +192,7 @@ class CertificateRecordsTest {
         }
         Path file = Files.writeString(pki.resolve("revoked"), "12\n7F\n");
         assertTrue(assertThrows(IOException.class, () -> RevokedSerials.read(file))
-                .getMessage()
+                .toString()
                 .contains("copy the file"));
     }
 

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** SPG99's command line in a JVM of its own, on this JVM's class path and with this JVM's options. */
 public final class JavaProcess {
@@ -45,16 +46,33 @@ public final class JavaProcess {
             List<String> wrapper, String classPath, List<String> options, List<String> arguments) throws IOException {
         List<String> command = new ArrayList<>(wrapper);
         command.add(java());
-        command.addAll(ownOptions());
-        command.addAll(ClassArchive.options(classPath));
-        String prepared = System.getProperty("spg99.prepared");
-        if (prepared != null) {
-            command.add("-Dspg99.prepared=" + prepared);
-        }
+        command.addAll(sharedOptions(ClassArchive.options(classPath)));
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, "io.spg99.cluster.cli.Main"));
         command.addAll(arguments);
         return command;
+    }
+
+    /**
+     * The options with which a JVM that somebody else starts runs SPG99 as this class does.
+     *
+     * @param otherBuild a class path, or empty for this JVM's
+     */
+    public static List<String> options(Optional<String> otherBuild) throws IOException {
+        String classPath = otherBuild.orElseGet(ClassArchive::jars);
+        List<String> options = sharedOptions(ClassArchive.optionsOfBuild(classPath));
+        options.addAll(List.of("-cp", classPath));
+        return options;
+    }
+
+    private static List<String> sharedOptions(List<String> archive) {
+        List<String> options = new ArrayList<>(ownOptions());
+        options.addAll(archive);
+        String prepared = System.getProperty("spg99.prepared");
+        if (prepared != null) {
+            options.add("-Dspg99.prepared=" + prepared);
+        }
+        return options;
     }
 
     /** Those of this JVM that a JVM started from here is to have as well. */

@@ -51,7 +51,7 @@ final class LossOfAllDisks {
             long afterBranch = ledger.mark();
             Instant marked = Instant.now();
             for (TypedCommand command : TypedCommand.below(PAGE, "## Save the keys")) {
-                cluster.type(command.machine(), command.line());
+                cluster.type(command);
             }
             // The loss is measured without asking the platform: all of the above is this old when the disks go.
             Awaitility.await().atMost(Limits.HANG).until(() -> Instant.now().isAfter(marked.plus(MOST_LOST)));
@@ -59,8 +59,8 @@ final class LossOfAllDisks {
             for (int machine : ThreeMachines.ALL) {
                 cluster.kill(machine);
             }
-            cluster.loseDisk(1);
-            cluster.loseDisk(2);
+            cluster.replaceMachine(1);
+            cluster.replaceMachine(2);
             ledger.stop();
 
             cluster.typeFromTheStart(TypedCommand.below(PAGE, "## Recover a platform"));

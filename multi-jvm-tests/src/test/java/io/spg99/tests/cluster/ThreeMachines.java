@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.Limits;
+import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -23,8 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,7 @@ import org.awaitility.Awaitility;
 
 /**
  * The cluster of docs/operations/cluster.md: the machines db1, db2 and db3 have all roles, and MinIO runs on a fourth.
- * Everything is typed into a shell, as an operator does it. The program is this build's package, or the checkout's
- * launcher if the tests run without Maven.
+ * Everything is typed into a {@link Terminal}, as an operator does it.
  */
 final class ThreeMachines implements AutoCloseable {
 
@@ -46,12 +46,14 @@ final class ThreeMachines implements AutoCloseable {
     /** The tenant that the manual's commands create. It has the database {@code shop}. */
     static final String TENANT = "acme";
 
+    /** The name of the platform's CA among those that clients {@linkplain #trust trust}. */
+    static final String PLATFORM = "platform";
+
     private static final int STORAGE = 4;
     private static final String START = "spg99 node --config node.conf";
-    private static final List<String> JAVA_OPTIONS = List.of("-Xmx400m", "-XX:TieredStopAtLevel=1");
     private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
-    private static final Duration CLIENTS_PAUSE = Duration.ofMillis(25);
+    private static final Duration CLIENTS_PAUSE = Duration.ofMillis(50);
 
     private final Path directory;
     private final Optional<InstalledPackage> installed;
@@ -59,6 +61,7 @@ final class ThreeMachines implements AutoCloseable {
     private final String settings;
     private final Map<Integer, Process> nodes = new HashMap<>();
     private final Map<Integer, ApiClient> apis = new HashMap<>();
+    private final Map<String, String> trusted = new HashMap<>();
     private Optional<S3Server> storage = Optional.empty();
     private String key;
     private PrintedDsn dsn;
@@ -95,14 +98,16 @@ final class ThreeMachines implements AutoCloseable {
     private void followTheManual() throws Exception {
         storage = S3Server.start(machines, STORAGE, directory.resolve("s3"));
         for (int machine : ALL) {
-            makeDisk(machine);
-            Files.writeString(config(machine), configuration(machine));
+            prepare(machine);
         }
+        // To show that the package is complete, one machine runs its jars. It starts more slowly.
+        terminal(1).install(Optional.empty());
+        terminal(2).install(Optional.empty());
         List<TypedCommand> commands = TypedCommand.below("cluster.md", "## Set up three machines");
         assertTrue(commands.size() > ALL.size() && commands.size() < 10, "commands: " + commands.size());
         typeFromTheStart(commands);
-        // Clients keep their copy of the CA.
-        Files.copy(data(2).resolve("pki/ca.crt"), authority());
+        terminal(3).install(Optional.empty());
+        trust(PLATFORM, data(2).resolve("pki/ca.crt"));
         key = new ObjectMapper()
                 .readTree(data(1).resolve("dev.json").toFile())
                 .path("api_key")
@@ -110,8 +115,9 @@ final class ThreeMachines implements AutoCloseable {
         dsn = PrintedDsn.parse(type(1, "spg99 dsn acme/shop -o json"), authority());
     }
 
-    private void makeDisk(int machine) throws IOException {
+    private void prepare(int machine) throws IOException {
         Files.createDirectories(data(machine));
+        Files.writeString(config(machine), configuration(machine));
         Files.setPosixFilePermissions(home(machine), PosixFilePermissions.fromString("rwx--x--x"));
         Files.setPosixFilePermissions(data(machine), PosixFilePermissions.fromString("rwx--x--x"));
         if (storage.isEmpty()) {
@@ -120,11 +126,11 @@ final class ThreeMachines implements AutoCloseable {
         }
     }
 
-    /** The machine's node must not be running. */
-    void loseDisk(int machine) throws IOException {
+    /** Gives the machine, whose node must not be running, an empty data directory and its first settings. */
+    void replaceMachine(int machine) throws IOException {
         NodeLogs.keep(directory, name(machine), data(machine));
         FileTree.delete(data(machine));
-        makeDisk(machine);
+        prepare(machine);
     }
 
     private String configuration(int machine) {
@@ -175,53 +181,33 @@ final class ThreeMachines implements AutoCloseable {
         return storage.isPresent();
     }
 
-    private Process begin(int machine, String command, String output) throws IOException {
-        List<String> words = new ArrayList<>(machines.wrapper(machine));
-        words.addAll(List.of("sh", "-c", "exec " + command));
-        ProcessBuilder builder = new ProcessBuilder(words)
-                .directory(home(machine).toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(home(machine).resolve(output).toFile());
-        Map<String, String> environment = builder.environment();
-        installed.ifPresentOrElse(found -> found.configure(environment, JAVA_OPTIONS), () -> {
-            environment.put("JAVA_HOME", System.getProperty("java.home"));
-            environment.put("SPG99_JAVA_OPTS", String.join(" ", JAVA_OPTIONS));
-        });
-        Path launcher =
-                installed.map(InstalledPackage::home).orElse(Path.of("..").toAbsolutePath());
-        environment.merge("PATH", launcher.toString(), (path, first) -> first + ":" + path);
-        environment.put("SPG99_PASSPHRASE", "correct horse battery staple");
-        environment.put("HOME", home(machine).toString());
-        environment.put("SPG99_NODE_DATA", data(machine).toString());
-        return builder.start();
-    }
-
-    private String said(int machine, String output) throws IOException {
-        return Files.readString(home(machine).resolve(output));
+    Terminal terminal(int machine) {
+        return new Terminal(machines.wrapper(machine), home(machine), data(machine), installed);
     }
 
     /** Runs a command, which must succeed, and returns its output. */
     String type(int machine, String command) throws IOException, InterruptedException {
-        Process process = begin(machine, command, "command.out");
-        boolean ended = process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS);
-        process.destroyForcibly();
-        String said = said(machine, "command.out");
-        assertTrue(ended, command + " does not end: " + said);
-        assertEquals(0, process.exitValue(), command + ": " + said);
-        return said;
+        return terminal(machine).type(command, 0);
+    }
+
+    /** Types a command of the manual. It does not wait for a node, which stays in the foreground. */
+    void type(TypedCommand command) throws IOException, InterruptedException {
+        if (command.startsNode()) {
+            start(command.machine(), command.line());
+        } else {
+            // Nobody is at a terminal to confirm.
+            type(command.machine(), command.line() + (command.line().startsWith("spg99 recover ") ? " --yes" : ""));
+            carryTokens(command.machine());
+        }
     }
 
     /** Types a procedure that begins while no node runs, and waits for the messages that the manual promises. */
     void typeFromTheStart(List<TypedCommand> commands) throws IOException, InterruptedException {
         for (TypedCommand command : commands) {
-            int machine = command.machine();
+            type(command);
             if (command.startsNode()) {
-                nodes.put(machine, begin(machine, command.line(), "node.out"));
+                int machine = command.machine();
                 awaitWords(machine, machine == 1 ? "Waiting for two of the three Safekeepers" : "This node is ready");
-            } else {
-                // Nobody is at a terminal to confirm.
-                type(machine, command.line() + (command.line().startsWith("spg99 recover ") ? " --yes" : ""));
-                carryTokens(machine);
             }
         }
         awaitWords(1, "This node is ready");
@@ -243,14 +229,30 @@ final class ThreeMachines implements AutoCloseable {
                 .atMost(Limits.HANG)
                 .pollInterval(LOOK_AGAIN)
                 .untilAsserted(() -> {
-                    String said = said(machine, "node.out");
+                    String said = terminal(machine).said("node.out");
                     assertTrue(said.contains(words), said);
                 });
     }
 
     /** Starts the node, and does not wait for it. */
     void start(int machine) throws IOException {
-        nodes.put(machine, begin(machine, START, "node.out"));
+        start(machine, START);
+    }
+
+    /** Starts the node with an empty file system over one of its directories. The file system ends with the node. */
+    void startWithOwnDisk(int machine, Path directory) throws IOException {
+        Files.createDirectories(directory);
+        start(
+                machine,
+                "unshare --mount sh -c 'mount -t tmpfs -o size=512m tmpfs %s && exec %s'".formatted(directory, START));
+    }
+
+    Path seenByNode(int machine, Path directory) {
+        return SmallDisk.seenBy(nodes.get(machine).pid(), directory);
+    }
+
+    private void start(int machine, String command) throws IOException {
+        nodes.put(machine, terminal(machine).begin(command, "node.out"));
     }
 
     URI statusPort(int machine, String path) {
@@ -294,7 +296,38 @@ final class ThreeMachines implements AutoCloseable {
         machines.thaw(machine);
     }
 
-    /** The clients' copy of the CA's certificate. */
+    /** No packet reaches the bucket's machine, and no sender is told so. */
+    void cutBucket() throws IOException {
+        machines.cut(STORAGE);
+    }
+
+    void healBucket() throws IOException {
+        machines.heal(STORAGE);
+    }
+
+    /** Gives all clients a copy of a CA file, in place of the earlier one with this name. */
+    void trust(String name, Path file) throws IOException {
+        trusted.put(name, Files.readString(file));
+        Path draft = Files.writeString(directory.resolve("ca.draft"), String.join("", trusted.values()));
+        Files.move(draft, authority(), StandardCopyOption.ATOMIC_MOVE);
+        apis.clear();
+    }
+
+    /** The API key of {@link #api(int)}, at first {@code bootstrap}. */
+    String key() {
+        return key;
+    }
+
+    void useKey(String secret) {
+        key = secret;
+        apis.clear();
+    }
+
+    String apiUrl(int machine) {
+        return "https://" + address(machine) + ":8443";
+    }
+
+    /** The file with the CAs that clients trust. */
     Path authority() {
         return directory.resolve("ca.crt");
     }
@@ -305,7 +338,7 @@ final class ThreeMachines implements AutoCloseable {
     }
 
     ApiClient api(int machine, String otherKey) {
-        return ApiClient.secured("https://" + address(machine) + ":8443", otherKey, authority());
+        return ApiClient.secured(apiUrl(machine), otherKey, authority());
     }
 
     /** The DSN of {@code acme/shop}. Its user and password are valid for all databases of the tenant. */
@@ -334,6 +367,23 @@ final class ThreeMachines implements AutoCloseable {
                         dsn.json().path("user").asText(),
                         dsn.json().path("password").asText())
                 .thinking(CLIENTS_PAUSE);
+    }
+
+    /** Creates a database, and returns when the clients of a ledger commit to it. */
+    Ledger startLedger(String database, int... gateways) throws SQLException, InterruptedException {
+        createDatabase(database);
+        Ledger ledger = ledger(database, gateways);
+        ledger.createTable();
+        ledger.start(2);
+        ledger.awaitProgress(10);
+        return ledger;
+    }
+
+    /** Stops and verifies a ledger, and stops its database. */
+    void finish(Ledger ledger, String database) throws SQLException, InterruptedException {
+        ledger.stop();
+        ledger.verify();
+        api(1).stop(TENANT, database);
     }
 
     /** The machine on which an awake database runs, according to the machine {@code asked}. */

@@ -1,11 +1,13 @@
 package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -48,11 +50,41 @@ class ThreeMachinesIT {
         for (int machine : ThreeMachines.ALL) {
             assertEquals("42", cluster.dsn().query(cluster.address(machine), "SELECT 42"));
         }
+        Files.writeString(cluster.home(3).resolve("key"), cluster.key());
+        cluster.type(
+                3,
+                "spg99 login %s --ca %s --key-file key --name db2".formatted(cluster.apiUrl(2), cluster.authority()));
+        assertTrue(cluster.type(3, "spg99 --profile db2 db list").contains("shop"));
+        cluster.type(3, "spg99 logout db2");
         assumeTrue(cluster.hasBucket(), "minio is not installed, so the machines share a directory");
     }
 
     @Test
-    @Order(99)
+    @Order(4)
+    void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
+        new SixFaults(cluster).causeAndEnd();
+    }
+
+    @Test
+    @Order(5)
+    void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
+        new MachineReplacement(cluster).replace();
+    }
+
+    @Test
+    @Order(6)
+    void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
+        new RotationOfKeys(cluster).rotate();
+    }
+
+    @Test
+    @Order(7)
+    void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
+        new PowerFailure(cluster).survive();
+    }
+
+    @Test
+    @Order(8)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

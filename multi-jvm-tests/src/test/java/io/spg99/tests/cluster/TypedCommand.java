@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** A command of the manual, and the machine that the comment behind it names. */
 record TypedCommand(int machine, String line) {
 
-    private static final Pattern COMMAND = Pattern.compile("(?m)^ *(spg99 .*?) +# db(\\d)\\b.*$");
+    private static final Pattern COMMAND = Pattern.compile("(?m)^ *(\\S.*?) +# db(\\d)\\b.*$");
 
     /** The commands below a heading of a page in docs/operations, up to the next heading of the same or a higher level. */
     static List<TypedCommand> below(String page, String heading) throws IOException {

@@ -70,7 +70,7 @@ class OtherNodeIT {
         return database.awaitProfile(profile);
     }
 
-    /** In every build, {@code ThreeMachinesIT} kills the machine of a writer. */
+    /** In every build, {@code ClusterIT} loses the machine of a writer. */
     @Test
     @LongRunning
     void givenClientsAtWorkOverAWriterOnTheOtherNode_whenEitherNodeIsLost_thenOneWriterServesAndNothingIsLost()

@@ -46,7 +46,7 @@ public final class SmallDisk {
     }
 
     /** A directory as a process sees it. */
-    static Path seenBy(long pid, Path directory) {
+    public static Path seenBy(long pid, Path directory) {
         return Path.of("/proc/" + pid + "/root" + directory);
     }
 

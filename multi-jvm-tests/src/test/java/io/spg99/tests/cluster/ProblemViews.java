@@ -62,7 +62,7 @@ final class ProblemViews {
                         .body()
                         .path("path")
                         .asText());
-        browser.click("nav a", "Cluster");
+        browser.click("a[href=\"#/cluster\"]", "");
         browser.see("h1", "Cluster");
         Awaitility.await("Prometheus scrapes all nodes")
                 .atMost(Limits.HANG)

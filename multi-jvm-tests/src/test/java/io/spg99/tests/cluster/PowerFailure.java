@@ -19,6 +19,10 @@ import org.awaitility.Awaitility;
 /** The {@code bootstrap} key is revoked, and then all machines lose power. The first seed comes back last. */
 final class PowerFailure {
 
+    private static final String ADMIN = """
+            {"name": "admin", "scope": "global",
+             "permissions": ["can_create_tenant", "can_create_db", "can_scale", "can_delete"]}""";
+
     private final ThreeMachines cluster;
     private final String bootstrap;
 
@@ -48,10 +52,7 @@ final class PowerFailure {
     private void revokeBootstrap() {
         ApiClient first = cluster.api(1);
         String id = first.get("/v2/keys/current").body().path("id").asText();
-        cluster.useKey(first.post("/v2/keys", "{\"name\":\"admin\"}")
-                .body()
-                .path("secret")
-                .asText());
+        cluster.useKey(first.post("/v2/keys", ADMIN).body().path("secret").asText());
         assertEquals(204, cluster.api(2).delete("/v2/keys/" + id).status());
     }
 

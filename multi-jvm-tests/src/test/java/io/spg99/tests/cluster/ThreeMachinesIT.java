@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
@@ -60,31 +61,50 @@ class ThreeMachinesIT {
     }
 
     @Test
+    @Order(2)
+    void whenEachMachineIsRestartedByTheStepsOfAnUpgrade_thenClientsOfTheOtherGatewaysGetNoError() throws Exception {
+        new PlannedWork(cluster).restartEachMachine();
+    }
+
+    @Test
+    @Order(3)
+    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
+        new PlannedWork(cluster).freezeMachines();
+    }
+
+    @Test
+    @LongRunning
     @Order(4)
+    void whenTheClusterGoesBackToThePreviousReleaseAndIsUpgraded_thenNothingIsLost() throws Exception {
+        Upgrade.backAndForth(cluster);
+    }
+
+    @Test
+    @Order(5)
     void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
         new SixFaults(cluster).causeAndEnd();
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
         new PowerFailure(cluster).survive();
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

@@ -1,11 +1,12 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.cluster.health.RequestOutcomes;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.object.ObjectStore;
@@ -55,8 +56,9 @@ final class NodeResources implements AutoCloseable {
             PageServices pageServices,
             Optional<ComputeNode> compute) {}
 
-    private final PrometheusMeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final PrometheusMeterRegistry meters = new NodeMeters();
     private final ExecutorService blocking = blockingThreads();
+    private final RequestOutcomes requests = new RequestOutcomes();
 
     /** {@link #close} closes these in this order. */
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
@@ -98,7 +100,7 @@ final class NodeResources implements AutoCloseable {
             throws IOException {
         PostgresBinaries binaries =
                 Computes.postgres(config, unpacked::join, settings.postgres().resolve("binaries"), user);
-        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters);
+        ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
@@ -111,6 +113,7 @@ final class NodeResources implements AutoCloseable {
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
+        CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
         ComputeNode node = Computes.open(
                 config,
                 binaries,
@@ -167,6 +170,11 @@ final class NodeResources implements AutoCloseable {
         return meters;
     }
 
+    /** How the requests to the bucket have ended. */
+    RequestOutcomes requests() {
+        return requests;
+    }
+
     /** The threads for work that blocks. */
     ExecutorService blocking() {
         return blocking;
@@ -183,6 +191,7 @@ final class NodeResources implements AutoCloseable {
         storage.handle((made, failure) -> made).join();
         blocking.shutdown();
         closeAll(resources);
+        meters.close();
     }
 
     static void closeAll(List<AutoCloseable> resources) {

@@ -37,7 +37,9 @@ final class PostgresLauncher {
     private final ServerLogs logs;
     private final ComputeSettings settings;
     private final Optional<Cgroups> limits;
+    private final MemoryLimit memory;
     private final boolean guarded;
+    private final TlsFiles tls;
 
     PostgresLauncher(
             PostgresBinaries binaries,
@@ -47,7 +49,9 @@ final class PostgresLauncher {
             ServerLogs logs,
             ComputeSettings settings,
             Optional<Cgroups> limits,
-            boolean guarded) {
+            MemoryLimit memory,
+            boolean guarded,
+            TlsFiles tls) {
         this.binaries = binaries;
         this.user = user;
         this.images = images;
@@ -55,7 +59,9 @@ final class PostgresLauncher {
         this.logs = logs;
         this.settings = settings;
         this.limits = limits;
+        this.memory = memory;
         this.guarded = guarded;
+        this.tls = tls;
     }
 
     /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
@@ -95,14 +101,14 @@ final class PostgresLauncher {
     PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
             throws IOException {
         Path pgdata = run.pgdata(spec);
-        return PostgresProcess.start(
-                new PostgresProcess.Launch(binaries, user, pgdata, images.environment(pgdata), parameters, false, log));
+        return tls.start(
+                new PostgresProcess.Launch(binaries, user, pgdata, environment(pgdata), parameters, false, log));
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
     PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return PostgresProcess.start(new PostgresProcess.Launch(
-                binaries, user, directory, images.environment(directory), Map.of(), true, log));
+        return tls.start(
+                new PostgresProcess.Launch(binaries, user, directory, environment(directory), Map.of(), true, log));
     }
 
     /** Lets a held server listen and start its first processes, in the generation's directory. */
@@ -140,6 +146,10 @@ final class PostgresLauncher {
 
     void removeLimits(GenerationSpec spec) {
         limits.ifPresent(groups -> groups.remove(groupName(spec)));
+    }
+
+    private Map<String, String> environment(Path pgdata) throws IOException {
+        return memory.addTo(images.environment(pgdata), pgdata);
     }
 
     private Map<String, String> listenParameters(GenerationSpec spec, int port) throws IOException {

@@ -8,6 +8,7 @@ import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -48,7 +49,10 @@ final class TestDatabase {
     WalHistory history;
     Lsn end;
     WalProvider wal;
+    TlsIdentity identity = platform.compute();
+    TlsIdentity safekeeperIdentity = platform.safekeeper();
     ComputeSettings settings = ComputeSettings.defaults();
+    Profile profile = Profile.L1;
     /** Version of the managed configuration that the next generation is told of. */
     int known;
 
@@ -90,17 +94,7 @@ final class TestDatabase {
             this.generation = generation;
             this.node = node;
             this.spec = new GenerationSpec(
-                    id,
-                    name,
-                    role,
-                    image,
-                    base,
-                    generation,
-                    known,
-                    Profile.L1,
-                    OptionalInt.empty(),
-                    0,
-                    Optional.empty());
+                    id, name, role, image, base, generation, known, profile, OptionalInt.empty(), 0, Optional.empty());
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }
@@ -176,7 +170,7 @@ final class TestDatabase {
                 platform.user(),
                 platform.images(),
                 run,
-                platform.compute(),
+                identity,
                 wal,
                 Executors.newVirtualThreadPerTaskExecutor(),
                 Clock.systemUTC(),
@@ -203,7 +197,7 @@ final class TestDatabase {
 
     void follow(int generation, WriterAddress writer) {
         for (TestSafekeeper safekeeper : safekeepers) {
-            safekeeper.follow(generation, writer, platform.safekeeper(), end);
+            safekeeper.follow(generation, writer, safekeeperIdentity, end);
         }
     }
 

@@ -56,9 +56,7 @@ final class LossOfAllDisks {
             // The loss is measured without asking the platform: all of the above is this old when the disks go.
             Awaitility.await().atMost(Limits.HANG).until(() -> Instant.now().isAfter(marked.plus(MOST_LOST)));
             ledger.awaitProgress(5);
-            for (int machine : ThreeMachines.ALL) {
-                cluster.kill(machine);
-            }
+            cluster.killAll();
             cluster.replaceMachine(1);
             cluster.replaceMachine(2);
             ledger.stop();

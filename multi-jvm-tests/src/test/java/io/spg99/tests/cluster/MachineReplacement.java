@@ -37,6 +37,9 @@ final class MachineReplacement {
             cluster.kill(LOST);
             cluster.replaceMachine(LOST);
             Awaitility.await("db3 is down").atMost(Limits.HANG).until(() -> state().equals("down"));
+            Awaitility.await("the system database runs on another machine")
+                    .atMost(Limits.HANG)
+                    .until(() -> cluster.api(1).get("/v2/tenants").status() == 200);
 
             assertFirstTokenIsUsed();
             for (TypedCommand command : TypedCommand.below("cluster.md", "## Replace a machine")) {
@@ -47,7 +50,7 @@ final class MachineReplacement {
                     .atMost(Limits.HANG)
                     .untilAsserted(() -> assertEquals(
                             "3 of 3 Safekeepers reachable", cluster.api(1).safekeepers()));
-            assertEquals("up", state());
+            Awaitility.await("db3 is up").atMost(Limits.HANG).until(() -> state().equals("up"));
             for (int machine : ThreeMachines.ALL) {
                 Awaitility.await(ThreeMachines.name(machine) + " refuses the certificate of the lost machine")
                         .atMost(Limits.HANG)
@@ -91,10 +94,10 @@ final class MachineReplacement {
         try (SSLSocket socket = (SSLSocket) IdentitySocketFactory.context(identity)
                 .getSocketFactory()
                 .createSocket(cluster.address(machine), CLUSTER_PORT)) {
-            socket.setSoTimeout(Math.toIntExact(Limits.HANG.toMillis()));
-            socket.startHandshake();
-            socket.setSoTimeout(STAYS_OPEN_MILLIS);
+            socket.setSoTimeout(Limits.HANG_SECONDS * 1000);
             try {
+                socket.startHandshake();
+                socket.setSoTimeout(STAYS_OPEN_MILLIS);
                 return socket.getInputStream().read() >= 0;
             } catch (SocketTimeoutException e) {
                 return true;

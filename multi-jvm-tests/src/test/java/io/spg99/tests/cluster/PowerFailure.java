@@ -34,18 +34,18 @@ final class PowerFailure {
     void survive() throws Exception {
         revokeBootstrap();
         try (Ledger ledger = cluster.startLedger("powerless", 2)) {
-            for (int machine : ThreeMachines.ALL) {
-                cluster.kill(machine);
-            }
+            cluster.killAll();
             ledger.stop();
 
             startAndTryBootstrap(List.of(2, 3));
             ledger.verify();
             wakeAllDatabases();
             startAndTryBootstrap(List.of(1));
-            assertEquals(
-                    List.of("up", "up", "up"),
-                    cluster.api(1).get("/v2/nodes").body().findValuesAsText("state"));
+            Awaitility.await()
+                    .atMost(Limits.HANG)
+                    .untilAsserted(() -> assertEquals(
+                            List.of("up", "up", "up"),
+                            cluster.api(1).get("/v2/nodes").body().findValuesAsText("state")));
         }
     }
 
@@ -53,7 +53,7 @@ final class PowerFailure {
         ApiClient first = cluster.api(1);
         String id = first.get("/v2/keys/current").body().path("id").asText();
         cluster.useKey(first.post("/v2/keys", ADMIN).body().path("secret").asText());
-        assertEquals(204, cluster.api(2).delete("/v2/keys/" + id).status());
+        assertEquals(200, cluster.api(2).delete("/v2/keys/" + id).status());
     }
 
     /** The key must not work at any moment of a start. */

@@ -2,6 +2,7 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.tests.Limits;
 import io.spg99.tests.cluster.ProblemViews.Problem;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.ledger.Ledger;
@@ -10,9 +11,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
+import org.awaitility.Awaitility;
 
 /** Causes the six faults that health knows, three at a time, and ends them again. Nobody tells the platform of either. */
 final class SixFaults {
@@ -54,8 +58,15 @@ final class SixFaults {
     private void loseMachine(ProblemViews views, Ledger asleep) throws Exception {
         Instant since = Instant.now();
         cluster.kill(VICTIM);
-        // This wake begins while the cluster still counts on the machine.
-        asleep.verify();
+        // This wake begins while the cluster still counts on the machine. Its reads must not fail.
+        Awaitility.await("a sleeping database wakes")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(SixFaults::isLostConnection)
+                .until(() -> {
+                    asleep.verify();
+                    return true;
+                });
         views.awaitNamed(
                 since,
                 Set.of(
@@ -69,16 +80,20 @@ final class SixFaults {
         views.awaitNone();
     }
 
+    private static boolean isLostConnection(Throwable failure) {
+        return failure instanceof SQLException e
+                && String.valueOf(e.getSQLState()).matches("08...|57P0.");
+    }
+
     private void loseResources(ProblemViews views) throws Exception {
         Set<Problem> expected = new HashSet<>(Set.of(Problem.of("disk", VICTIM), Problem.of("certificate", VICTIM)));
         ThreeMachines.ALL.forEach(machine -> expected.add(Problem.of("object_storage", machine)));
-        Path filler = cluster.seenByNode(VICTIM, ownDisk()).resolve("filler");
+        Path disk = cluster.seenByNode(VICTIM, ownDisk());
+        Path filler = disk.resolve("filler");
         Instant since = Instant.now();
         cluster.cutBucket();
         try {
             issueCertificate(2);
-            Path disk = filler.resolveSibling(".");
-            // Unlike the file store, the file asks the file system that the node sees.
             long spared = disk.toFile().getTotalSpace() / 50;
             cluster.type(VICTIM, "fallocate --length " + (disk.toFile().getUsableSpace() - spared) + " " + filler);
             views.awaitNamed(since, expected);

@@ -284,8 +284,19 @@ final class ThreeMachines implements AutoCloseable {
 
     /** Ends all processes of the machine at once, as a loss of power does. */
     void kill(int machine) throws IOException {
+        // Otherwise the node would see its launcher end, and begin an orderly stop.
+        machines.freeze(machine);
         machines.kill(machine);
         Program.end(nodes.get(machine), STOP_LIMIT);
+    }
+
+    void killAll() throws IOException {
+        for (int machine : nodes.keySet()) {
+            freeze(machine);
+        }
+        for (int machine : nodes.keySet()) {
+            kill(machine);
+        }
     }
 
     void freeze(int machine) throws IOException {
@@ -395,9 +406,7 @@ final class ThreeMachines implements AutoCloseable {
     @Override
     public void close() throws IOException {
         // An orderly stop would take seconds, and a frozen machine would not answer SIGTERM.
-        for (int machine : nodes.keySet()) {
-            kill(machine);
-        }
+        killAll();
         storage.ifPresent(S3Server::close);
         machines.close();
         for (int machine : ALL) {

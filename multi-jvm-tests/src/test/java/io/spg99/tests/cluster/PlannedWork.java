@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -43,14 +44,15 @@ final class PlannedWork {
     }
 
     void restartEachMachine() throws Exception {
+        Upgrade upgrade = new Upgrade(cluster, Optional.empty());
         List<Duration> pauses = new ArrayList<>();
         for (int machine : ThreeMachines.ALL) {
             try {
                 startLedgers(machine);
-                cluster.stop(machine);
+                upgrade.stop(machine);
                 awaitProgress();
                 assertFalse(writers(machine).contains(machine));
-                cluster.start(machine);
+                upgrade.installAndStart(machine);
                 cluster.awaitAllReady();
                 awaitProgress();
                 pauses.add(longestPause("restart of db" + machine));

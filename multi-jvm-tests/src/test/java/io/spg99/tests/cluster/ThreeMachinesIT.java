@@ -1,11 +1,14 @@
 package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -48,23 +51,60 @@ class ThreeMachinesIT {
         for (int machine : ThreeMachines.ALL) {
             assertEquals("42", cluster.dsn().query(cluster.address(machine), "SELECT 42"));
         }
+        Files.writeString(cluster.home(3).resolve("key"), cluster.key());
+        cluster.type(
+                3,
+                "spg99 login %s --ca %s --key-file key --name db2".formatted(cluster.apiUrl(2), cluster.authority()));
+        assertTrue(cluster.type(3, "spg99 --profile db2 db list").contains("shop"));
+        cluster.type(3, "spg99 logout db2");
         assumeTrue(cluster.hasBucket(), "minio is not installed, so the machines share a directory");
     }
 
     @Test
-    @Order(10)
-    void whenEachMachineIsRestarted_thenClientsOfTheOtherGatewaysGetNoError() throws Exception {
+    @Order(2)
+    void whenEachMachineIsRestartedByTheStepsOfAnUpgrade_thenClientsOfTheOtherGatewaysGetNoError() throws Exception {
         new PlannedWork(cluster).restartEachMachine();
     }
 
     @Test
-    @Order(11)
+    @Order(3)
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
-    @Order(99)
+    @LongRunning
+    @Order(4)
+    void whenTheClusterGoesBackToThePreviousReleaseAndIsUpgraded_thenNothingIsLost() throws Exception {
+        Upgrade.backAndForth(cluster);
+    }
+
+    @Test
+    @Order(5)
+    void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
+        new SixFaults(cluster).causeAndEnd();
+    }
+
+    @Test
+    @Order(6)
+    void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
+        new MachineReplacement(cluster).replace();
+    }
+
+    @Test
+    @Order(7)
+    void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
+        new RotationOfKeys(cluster).rotate();
+    }
+
+    @Test
+    @Order(8)
+    void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
+        new PowerFailure(cluster).survive();
+    }
+
+    @Test
+    @Order(9)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

@@ -1,0 +1,70 @@
+package io.spg99.tests.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.tests.InstalledTools;
+import io.spg99.tests.ledger.Ledger;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * "Upgrade a cluster" of docs/operations/upgrades.md, whose commands for db1 can be typed on any machine. The machines
+ * have neither systemd nor packages of their own, so this class does what {@code systemctl} and {@code apt} would do.
+ */
+final class Upgrade {
+
+    /** The SQLSTATE with which a Gateway that stops disconnects its clients. */
+    private static final String GOING = "57P01";
+
+    private final ThreeMachines cluster;
+    private final Optional<String> otherBuild;
+    private final List<TypedCommand> commands;
+
+    /** @param otherBuild the class path of the version to install, or empty for this build */
+    Upgrade(ThreeMachines cluster, Optional<String> otherBuild) throws IOException {
+        this.cluster = cluster;
+        this.otherBuild = otherBuild;
+        this.commands = TypedCommand.below("upgrades.md", "## Upgrade a cluster");
+    }
+
+    /** Gives all machines the previous release and then this build, while clients use any Gateway that runs. */
+    static void backAndForth(ThreeMachines cluster) throws Exception {
+        List<Upgrade> upgrades = List.of(
+                new Upgrade(cluster, Optional.of(InstalledTools.previousRelease())),
+                new Upgrade(cluster, Optional.empty()));
+        try (Ledger ledger = cluster.startLedger("upgraded", 1, 2, 3)) {
+            for (Upgrade upgrade : upgrades) {
+                for (int machine : ThreeMachines.ALL) {
+                    upgrade.stop(machine);
+                    upgrade.installAndStart(machine);
+                    ledger.awaitProgress(20);
+                }
+            }
+            cluster.finish(ledger, "upgraded");
+            assertTrue(Set.of(GOING).containsAll(ledger.failures().keySet()), ledger.failures()::toString);
+        }
+    }
+
+    /** Types the first command. */
+    void stop(int machine) throws IOException, InterruptedException {
+        type(machine, commands.getFirst().line());
+    }
+
+    /** Types the other commands, the last of which waits until the node is ready. */
+    void installAndStart(int machine) throws IOException, InterruptedException {
+        for (TypedCommand command : commands.subList(1, commands.size())) {
+            type(machine, command.line());
+        }
+    }
+
+    private void type(int machine, String line) throws IOException, InterruptedException {
+        switch (line) {
+            case "systemctl stop spg99" -> cluster.stop(machine);
+            case "apt install ./spg99_*_all.deb" -> cluster.terminal(machine).install(otherBuild);
+            case "systemctl start spg99" -> cluster.start(machine);
+            default -> cluster.type(machine, line.replace("db1.internal", cluster.address(machine)));
+        }
+    }
+}

@@ -16,6 +16,8 @@
     </encoder>
   </appender>
   <logger name="org.apache.pekko" level="WARN"/>
+  <!-- It warns of each shard that does not answer a query, and no shard does while it moves. -->
+  <logger name="org.apache.pekko.cluster.sharding.ShardRegion" level="ERROR"/>
   <logger name="com.zaxxer.hikari" level="WARN"/>
   <logger name="slick" level="WARN"/>
   <logger name="io.netty" level="WARN"/>

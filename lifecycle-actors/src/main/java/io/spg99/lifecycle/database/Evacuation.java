@@ -37,6 +37,9 @@ public final class Evacuation {
     /** A coordinator of the previous release ignores offers. After this many rounds a stop does not wait for it. */
     private static final int IGNORED_ROUNDS = 20;
 
+    /** The awake databases of a node switch in about this many batches, which fit into the time of a stop. */
+    private static final int BATCHES = 5;
+
     public sealed interface Message {}
 
     public sealed interface Mode extends Message {}
@@ -201,7 +204,7 @@ public final class Evacuation {
         listing = false;
         timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
         boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();
-        ignored = unmoved && offered().size() == shards.size() ? ignored + 1 : 0;
+        ignored = unmoved && ready().size() == shards.size() ? ignored + 1 : 0;
         local.ifPresent(now -> shards = now);
         answeredBefore = answered;
         answered = new HashSet<>();
@@ -224,16 +227,20 @@ public final class Evacuation {
             databases.tell(run.databaseId(), new Move(MoveKind.GENERATION, run.generation(), urgent, answers));
         }
         boolean hostsNothing = hosted.stream().allMatch(run -> isMovable(run.databaseId(), run.generation()));
-        if (hostsNothing && (shards.size() == 0 ? !isPromoting() : ignored >= IGNORED_ROUNDS)) {
+        // A promotion needs the journal and the Safekeepers, which a stop would disturb.
+        if (hostsNothing && (shards.size() == 0 ? withCandidate().isEmpty() : ignored >= IGNORED_ROUNDS)) {
             tellWaiting();
         }
     }
 
-    /** A promotion needs the journal and the Safekeepers, which a stop would disturb. */
-    private boolean isPromoting() {
+    /** Returns this node's present and former databases that have a candidate which does not serve yet. */
+    private Set<String> withCandidate() {
         return states.all().stream()
                 .flatMap(state -> state.hosted().stream())
-                .anyMatch(run -> run.standby() && departed.contains(run.databaseId()));
+                .filter(HostedRun::standby)
+                .map(HostedRun::databaseId)
+                .filter(departed::contains)
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     private void ask(List<String> which, MoveKind kind) {
@@ -250,11 +257,29 @@ public final class Evacuation {
         return mode == Intake.OPEN ? Math.max(0, shards.size() - fewest) / 2 : shards.size();
     }
 
-    private Set<String> offered() {
+    private List<String> ready() {
         return asked.stream()
                 .filter(shard -> urgent || actorsOf(shard).stream().allMatch(databaseId -> isMovable(databaseId, 0)))
+                .sorted()
                 .limit(surplus())
-                .collect(Collectors.toSet());
+                .toList();
+    }
+
+    /** Switches that run together share the CPUs, and all their clients wait longer. So only a few run at a time. */
+    private Set<String> offered() {
+        Set<String> prepared = withCandidate();
+        Set<String> switching = new HashSet<>(prepared);
+        shards.actors().values().forEach(switching::removeAll);
+        int free = Math.ceilDiv(departed.size(), BATCHES) - switching.size();
+        Set<String> offered = new HashSet<>();
+        for (String shard : ready()) {
+            long awake = actorsOf(shard).stream().filter(prepared::contains).count();
+            if (urgent || awake == 0 || free > 0) {
+                offered.add(shard);
+                free -= (int) awake;
+            }
+        }
+        return offered;
     }
 
     private Set<String> actorsOf(String shard) {

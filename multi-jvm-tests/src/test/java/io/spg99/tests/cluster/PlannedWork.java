@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.Rounds;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.HttpProbe;
+import io.spg99.tests.process.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -13,12 +16,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
@@ -62,6 +67,42 @@ final class PlannedWork {
             }
         }
         requireAtMost(RESTART_PAUSE, pauses);
+    }
+
+    /** Drains the machine with the most databases, and checks that some return to it once they sleep. */
+    void drainAndUndrain() throws Exception {
+        int machine;
+        try {
+            startLedgers(ThreeMachines.ALL.getLast());
+            List<Integer> before = writers(ThreeMachines.ALL.getLast());
+            machine = Collections.max(before, Comparator.comparingInt(one -> Collections.frequency(before, one)));
+            long handoffs = completedHandoffs();
+            cluster.type(1, "spg99 nodes drain " + ThreeMachines.name(machine));
+            awaitProgress();
+            assertFalse(writers(machine).contains(machine));
+            Awaitility.await("each database has moved by a handoff")
+                    .atMost(Limits.HANG)
+                    .until(() -> completedHandoffs() >= handoffs + Collections.frequency(before, machine));
+            requireAtMost(RESTART_PAUSE, List.of(longestPause("drain of db" + machine)));
+            verifyLedgers(Set.of());
+        } finally {
+            closeLedgers();
+        }
+        cluster.type(1, "spg99 nodes undrain " + ThreeMachines.name(machine));
+        List<String> all = Stream.concat(DATABASES.stream(), Stream.of("shop")).toList();
+        all.forEach(database -> cluster.api(1).stop(ThreeMachines.TENANT, database));
+        Awaitility.await("a sleeping database has moved to db" + machine)
+                .atMost(Limits.HANG)
+                .until(() -> all.stream().anyMatch(database -> cluster.writersMachine(1, database) == machine));
+    }
+
+    private long completedHandoffs() throws IOException {
+        long sum = 0;
+        for (int machine : ThreeMachines.ALL) {
+            sum += (long) new Metrics(HttpProbe.text(cluster.statusPort(machine, "/metrics")))
+                    .sum("spg99_handoffs_total", "outcome=completed");
+        }
+        return sum;
     }
 
     /** The first machine to freeze has the system database. */

@@ -68,43 +68,49 @@ class ThreeMachinesIT {
 
     @Test
     @Order(3)
+    void whenAMachineIsDrained_thenItsDatabasesMoveByHandoffAndSpreadAgainAfterwards() throws Exception {
+        new PlannedWork(cluster).drainAndUndrain();
+    }
+
+    @Test
+    @Order(4)
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
     @LongRunning
-    @Order(4)
+    @Order(5)
     void whenTheClusterGoesBackToThePreviousReleaseAndIsUpgraded_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster);
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
         new SixFaults(cluster).causeAndEnd();
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
         new PowerFailure(cluster).survive();
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

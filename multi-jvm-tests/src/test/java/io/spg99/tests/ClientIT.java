@@ -162,8 +162,8 @@ class ClientIT {
             listed.add(names.group(1));
         }
         listed.removeAll(Set.of("pgbench", "pg_dump"));
-        // It would disturb the other tests of this platform. The cluster test runs it.
-        listed.remove("rotate ca");
+        // These need several nodes, or would disturb the other tests of this platform. The cluster test runs them.
+        listed.removeAll(Set.of("nodes drain", "nodes undrain", "nodes remove", "rotate ca"));
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

@@ -66,6 +66,7 @@ class KeysTest {
                 .replace("{tenant}", tenant)
                 .replace("{database}", "app")
                 .replace("{key}", "current")
+                .replace("{node}", "db1")
                 .replace("{query}", "1");
     }
 
@@ -80,7 +81,7 @@ class KeysTest {
             String request = route.method().value() + " " + path(route, "looked_at");
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
             boolean looks =
-                    route.method().value().equals("GET") && !route.pattern().contains("credentials");
+                    route.method().value().equals("GET") && !route.pattern().matches(".*(credentials|rotation).*");
             assertEquals(looks ? 200 : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.testing.rules.Rounds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -192,7 +193,7 @@ class AutoscalerTest {
 
     @Test
     void givenAnyConstantLoad_thenItSettles() {
-        for (double load = 0; load < 8; load += 0.1) {
+        for (double load = 0; load < 8; load += Rounds.of(3, 1) / 10.0) {
             double constant = load;
             for (Profile first : Profile.values()) {
                 List<StepTaken> steps = run(ALL, first, 900, false, second -> constant);

@@ -7,6 +7,7 @@ import io.spg99.tests.cluster.ProblemViews.Problem;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.Browser;
+import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.awaitility.Awaitility;
 
-/** Causes the six faults that health knows, three at a time, and ends them again. Nobody tells the platform of either. */
+/** Causes the six faults that health knows, three at a time, and ends them again. */
 final class SixFaults {
 
     private static final int WATCHED = 1;
@@ -36,6 +37,7 @@ final class SixFaults {
         assumeTrue(cluster.hasBucket(), "minio is not installed");
         assumeTrue(Browser.isInstalled(), "needs chromium and chromedriver (Debian: chromium, chromium-driver)");
         assumeTrue(Prometheus.isInstalled(), "prometheus is not installed");
+        assumeTrue(Program.find("openssl").isPresent(), "openssl is not installed");
         SmallDisk.assumePossible();
         try (Prometheus prometheus = new Prometheus(cluster);
                 Browser browser = Browser.start();

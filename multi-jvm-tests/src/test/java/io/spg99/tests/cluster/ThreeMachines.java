@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -63,8 +64,8 @@ final class ThreeMachines implements AutoCloseable {
     private final Map<Integer, ApiClient> apis = new HashMap<>();
     private final Map<String, String> trusted = new HashMap<>();
     private Optional<S3Server> storage = Optional.empty();
-    private String key;
-    private PrintedDsn dsn;
+    private String key = "";
+    private Optional<PrintedDsn> dsn = Optional.empty();
 
     private ThreeMachines(Path directory, Optional<InstalledPackage> installed, Machines machines, String settings) {
         this.directory = directory;
@@ -112,7 +113,7 @@ final class ThreeMachines implements AutoCloseable {
                 .readTree(data(1).resolve("dev.json").toFile())
                 .path("api_key")
                 .asText();
-        dsn = PrintedDsn.parse(type(1, "spg99 dsn acme/shop -o json"), authority());
+        dsn = Optional.of(PrintedDsn.parse(type(1, "spg99 dsn acme/shop -o json"), authority()));
     }
 
     private void prepare(int machine) throws IOException {
@@ -248,11 +249,15 @@ final class ThreeMachines implements AutoCloseable {
     }
 
     Path seenByNode(int machine, Path directory) {
-        return SmallDisk.seenBy(nodes.get(machine).pid(), directory);
+        return SmallDisk.seenBy(node(machine).pid(), directory);
     }
 
     private void start(int machine, String command) throws IOException {
         nodes.put(machine, terminal(machine).begin(command, "node.out"));
+    }
+
+    private Process node(int machine) {
+        return Objects.requireNonNull(nodes.get(machine));
     }
 
     URI statusPort(int machine, String path) {
@@ -277,7 +282,7 @@ final class ThreeMachines implements AutoCloseable {
 
     /** Sends SIGTERM to the node, and waits until it has ended by itself. */
     void stop(int machine) throws InterruptedException {
-        Process node = nodes.get(machine);
+        Process node = node(machine);
         node.destroy();
         assertTrue(node.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), name(machine) + " does not stop");
     }
@@ -287,7 +292,7 @@ final class ThreeMachines implements AutoCloseable {
         // Otherwise the node would see its launcher end, and begin an orderly stop.
         machines.freeze(machine);
         machines.kill(machine);
-        Program.end(nodes.get(machine), STOP_LIMIT);
+        Program.end(node(machine), STOP_LIMIT);
     }
 
     void killAll() throws IOException {
@@ -354,7 +359,7 @@ final class ThreeMachines implements AutoCloseable {
 
     /** The DSN of {@code acme/shop}. Its user and password are valid for all databases of the tenant. */
     PrintedDsn dsn() {
-        return dsn;
+        return dsn.orElseThrow();
     }
 
     /** @param gateways machines, in the order in which a client tries them */
@@ -375,8 +380,8 @@ final class ThreeMachines implements AutoCloseable {
     Ledger ledger(String database, int... gateways) {
         return new Ledger(
                         jdbcUrl(database, gateways),
-                        dsn.json().path("user").asText(),
-                        dsn.json().path("password").asText())
+                        dsn().json().path("user").asText(),
+                        dsn().json().path("password").asText())
                 .thinking(CLIENTS_PAUSE);
     }
 

@@ -14,7 +14,7 @@ record TypedCommand(int machine, String line) {
 
     private static final Pattern COMMAND = Pattern.compile("(?m)^ *(\\S.*?) +# db(\\d)\\b.*$");
 
-    /** The commands below a heading of a page in docs/operations, up to the next heading of the same or a higher level. */
+    /** The commands below a heading of a page in docs/operations, with those of its subsections. */
     static List<TypedCommand> below(String page, String heading) throws IOException {
         String text = Files.readString(Path.of("..", "docs", "operations", page));
         int begin = text.indexOf("\n" + heading + "\n");

@@ -1,9 +1,11 @@
 package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +26,7 @@ final class Upgrade {
 
     /** @param otherBuild the class path of the version to install, or empty for this build */
     Upgrade(ThreeMachines cluster, Optional<String> otherBuild) throws IOException {
+        assumeTrue(Program.find("curl").isPresent(), "curl is not installed");
         this.cluster = cluster;
         this.otherBuild = otherBuild;
         this.commands = TypedCommand.below("upgrades.md", "## Upgrade a cluster");

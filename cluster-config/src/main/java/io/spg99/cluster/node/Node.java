@@ -341,7 +341,7 @@ public final class Node {
             drain.forStop().toCompletableFuture().join();
             LOG.info("handed over in {} ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
         } catch (CompletionException e) {
-            LOG.warn("{} databases did not move to another node in time, and are stopped", drain.databases());
+            LOG.warn("the handover did not end in time, so the node stops now: databases={}", drain.databases());
         }
         announced.await();
     }

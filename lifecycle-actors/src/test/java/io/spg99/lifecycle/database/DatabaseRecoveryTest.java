@@ -434,6 +434,10 @@ class DatabaseRecoveryTest {
         world.database.tell(Database.Leave.INSTANCE);
         world.generation.expectNoMessage(Duration.ofMillis(50));
         world.following(follow);
+        ActorRef<FreezeEvent> told =
+                world.expectPools(PoolsCommand.Freeze.class).replyTo();
+        world.generation.expectNoMessage(Duration.ZERO);
+        told.tell(new FreezeEvent.Drained(2));
         world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
         world.ended(2, "stopped");
         world.expectStopped();

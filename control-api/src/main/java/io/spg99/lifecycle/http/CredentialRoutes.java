@@ -49,10 +49,7 @@ final class CredentialRoutes {
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         return DatabaseRoutes.findRow(catalog, request)
                 .thenCompose(row -> fields(row.spec()))
-                .thenApply(json -> {
-                    json.put("gateways", nodes.gateways());
-                    return Responses.json(StatusCodes.OK, json);
-                });
+                .thenApply(this::answer);
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
@@ -64,9 +61,13 @@ final class CredentialRoutes {
             }
             return catalog.branchPasswords()
                     .rotate(database)
-                    .thenApply(found -> Responses.json(
-                            StatusCodes.OK, json(database, found.orElseThrow(DatabaseAnswers::notFound))));
+                    .thenApply(found -> answer(json(database, found.orElseThrow(DatabaseAnswers::notFound))));
         });
+    }
+
+    private HttpResponse answer(Map<String, Object> fields) {
+        fields.put("gateways", nodes.gateways());
+        return Responses.json(StatusCodes.OK, fields);
     }
 
     private Map<String, Object> json(DatabaseSpec database, Credentials credentials) {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,16 +41,11 @@ public final class ClusterNodeProcess implements AutoCloseable {
         return new ClusterNodeProcess(wrapper, config, URI.create("http://" + host + ":8558/ready"));
     }
 
-    private Process runOther(String build, List<String> arguments) throws IOException {
-        List<String> options = new ArrayList<>(OPTIONS);
-        options.addAll(ClassArchive.optionsOfBuild(build));
-        return JavaProcess.start(wrapper, build, options, arguments);
-    }
-
+    /** Another build gets no class archive, because making one beside a running cluster takes longer than it saves. */
     private Process begin() throws IOException {
         List<String> arguments = List.of("node", "--config", config.toString());
         Process begun = classPath.isPresent()
-                ? runOther(classPath.get(), arguments)
+                ? JavaProcess.start(wrapper, classPath.get(), OPTIONS, arguments)
                 : JavaProcess.start(wrapper, Map.of(), OPTIONS, arguments);
         // What it says goes nowhere, but must go.
         ProcessOutput.of(begun);

@@ -421,7 +421,9 @@ class ClusterIT {
         return (long) compute.metrics().sum("spg99_page_reads_seconds_count", label);
     }
 
+    /** {@link ThreeMachinesIT} freezes and kills a writer's machine in every full run. */
     @Test
+    @LongRunning
     @Order(6)
     void whenTheWritersMachineVanishes_thenAnotherGoesOnAndNothingIsLost() throws Exception {
         try (Ledger ledger = openLedger("lost", MachineCluster.GATEWAY + 1)) {

@@ -48,10 +48,11 @@ final class PlannedWork {
         this.cluster = cluster;
     }
 
+    /** Outside {@code -Plong} only the first machine restarts. It has the system database and the shard coordinator. */
     void restartEachMachine() throws Exception {
         Upgrade upgrade = new Upgrade(cluster, Optional.empty());
         List<Duration> pauses = new ArrayList<>();
-        for (int machine : ThreeMachines.ALL) {
+        for (int machine : ThreeMachines.ALL.subList(0, Rounds.of(1, ThreeMachines.ALL.size()))) {
             try {
                 startLedgers(machine);
                 upgrade.stop(machine);

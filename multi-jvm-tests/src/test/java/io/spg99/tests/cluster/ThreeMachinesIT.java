@@ -68,14 +68,14 @@ class ThreeMachinesIT {
 
     @Test
     @Order(3)
-    void whenAMachineIsDrained_thenItsDatabasesMoveByHandoffAndSpreadAgainAfterwards() throws Exception {
-        new PlannedWork(cluster).drainAndUndrain();
+    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
+        new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
     @Order(4)
-    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
-        new PlannedWork(cluster).freezeMachines();
+    void whenAMachineIsDrained_thenItsDatabasesMoveByHandoffAndSpreadAgainAfterwards() throws Exception {
+        new PlannedWork(cluster).drainAndUndrain();
     }
 
     @Test

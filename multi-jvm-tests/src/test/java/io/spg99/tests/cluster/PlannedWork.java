@@ -10,6 +10,8 @@ import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.HttpProbe;
 import io.spg99.tests.process.Metrics;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -55,7 +58,9 @@ final class PlannedWork {
         for (int machine : ThreeMachines.ALL.subList(0, Rounds.of(1, ThreeMachines.ALL.size()))) {
             try {
                 startLedgers(machine);
+                CompletableFuture<Boolean> notice = CompletableFuture.supplyAsync(() -> acceptsWhenNotReady(machine));
                 upgrade.stop(machine);
+                assertTrue(notice.join(), "the Gateway closed before the node reported not ready");
                 awaitProgress();
                 assertFalse(writers(machine).contains(machine));
                 upgrade.installAndStart(machine);
@@ -68,6 +73,18 @@ final class PlannedWork {
             }
         }
         requireAtMost(RESTART_PAUSE, pauses);
+    }
+
+    private boolean acceptsWhenNotReady(int machine) {
+        Awaitility.await()
+                .atMost(Limits.HANG)
+                .pollInterval(Duration.ofMillis(100))
+                .until(() -> !cluster.isReady(machine));
+        try (Socket gateway = new Socket(InetAddress.getByName(cluster.address(machine)), 6432)) {
+            return gateway.isConnected();
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     /** Drains the machine with the most databases, and checks that some return to it once they sleep. */

@@ -3,9 +3,9 @@ package io.spg99.bench;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.socket.FreePort;
 import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.Program;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,7 +53,7 @@ final class PgBouncer implements AutoCloseable {
         }
         OsUser os = server.user();
         Path directory = server.socketDirectory();
-        int port = FreePort.on(InetAddress.getLoopbackAddress());
+        int port = ReservedPorts.next();
         Path users = directory.resolve("pgbouncer.users");
         Path settings = directory.resolve("pgbouncer.ini");
         boolean prepares =

@@ -12,6 +12,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.OrdinaryUser;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,7 +170,7 @@ class DevOptionsIT {
 
     @Test
     void givenOnePortForTwo_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
-        String port = String.valueOf(DevProcess.freePort());
+        String port = String.valueOf(ReservedPorts.next());
         assertRefused(
                 DevProcess.launch(directory.resolve("data"), "--http-port", port, "--gateway-port", port),
                 "--http-port and --gateway-port");

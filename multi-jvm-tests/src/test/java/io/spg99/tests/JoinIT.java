@@ -11,6 +11,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.MachineProcess;
 import io.spg99.tests.process.PrintedDsn;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -44,17 +45,17 @@ class JoinIT {
     @BeforeEach
     void makeDirectory() throws IOException {
         directory = DevProcess.temporaryDirectory();
-        int cluster = DevProcess.freePort();
+        int cluster = ReservedPorts.next();
         ports = """
                 spg99.cluster { port = %d, seeds = ["127.0.0.11:%d"] }
                 spg99 { control.port = %d, status.port = %d, gateway.port = %d, safekeeper.port = %d }
                 """.formatted(
                         cluster,
                         cluster,
-                        DevProcess.freePort(),
-                        DevProcess.freePort(),
-                        DevProcess.freePort(),
-                        DevProcess.freePort());
+                        ReservedPorts.next(),
+                        ReservedPorts.next(),
+                        ReservedPorts.next(),
+                        ReservedPorts.next());
         first = machine("db1", 11, "control, compute");
     }
 

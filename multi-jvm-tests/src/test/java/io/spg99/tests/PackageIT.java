@@ -9,6 +9,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.InstalledPackage;
 import io.spg99.tests.process.Program;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -167,9 +168,9 @@ class PackageIT {
                         launcher,
                         "dev",
                         "--http-port",
-                        String.valueOf(DevProcess.freePort()),
+                        String.valueOf(ReservedPorts.next()),
                         "--gateway-port",
-                        String.valueOf(DevProcess.freePort()))
+                        String.valueOf(ReservedPorts.next()))
                 .start();
         try (DevProcess dev = DevProcess.ready(launched, elsewhere.resolve(".spg99"))) {
             run(launcher, "db", "create", "demo/shop");

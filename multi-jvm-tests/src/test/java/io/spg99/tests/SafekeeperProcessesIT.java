@@ -10,6 +10,7 @@ import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,7 +49,7 @@ class SafekeeperProcessesIT {
     void makeDirectory() throws IOException {
         directory = DevProcess.temporaryDirectory();
         data = directory.resolve("data");
-        clusterPort = DevProcess.freePort();
+        clusterPort = ReservedPorts.next();
     }
 
     @AfterEach

@@ -3,10 +3,8 @@ package io.spg99.tests.process;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.file.FileTree;
-import io.spg99.storage.socket.FreePort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,16 +93,11 @@ public final class DevProcess implements AutoCloseable {
         List<String> given = List.of(options);
         for (String port : List.of("--http-port", "--gateway-port")) {
             if (!given.contains(port)) {
-                command.addAll(List.of(port, String.valueOf(freePort())));
+                command.addAll(List.of(port, String.valueOf(ReservedPorts.next())));
             }
         }
         command.addAll(given.stream().filter(option -> !option.startsWith("-D")).toList());
         return command;
-    }
-
-    /** Free on all of this machine's addresses. */
-    public static int freePort() throws IOException {
-        return FreePort.on(new InetSocketAddress(0).getAddress());
     }
 
     /** A field of {@code dev.json}. */

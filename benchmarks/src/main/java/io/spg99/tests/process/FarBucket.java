@@ -40,7 +40,7 @@ public final class FarBucket implements AutoCloseable {
         Path program = Program.find(S3Server.PROGRAM)
                 .orElseThrow(() -> new IOException("the program minio is not on the PATH. Install it (conda-forge:"
                         + " minio-server), or run .ci/install and add ~/.cache/spg99-tests/bin to the PATH"));
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), DevProcess.freePort());
+        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), ReservedPorts.next());
         S3Server server =
                 S3Server.start(program, List.of(), address.getAddress().getHostAddress(), address.getPort(), directory);
         try {

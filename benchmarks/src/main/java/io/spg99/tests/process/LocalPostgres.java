@@ -5,10 +5,8 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -74,7 +72,7 @@ public final class LocalPostgres implements AutoCloseable {
                 PostgresProcess.environment(),
                 "",
                 LIMIT);
-        return new LocalPostgres(binaries, user, data, FreePort.on(InetAddress.getLoopbackAddress()));
+        return new LocalPostgres(binaries, user, data, ReservedPorts.next());
     }
 
     /** So many servers that have what this one has, which must be stopped; {@code directory} is new. */
@@ -82,7 +80,7 @@ public final class LocalPostgres implements AutoCloseable {
         user.createPrivateDirectory(directory);
         Set<Integer> ports = new HashSet<>();
         while (ports.size() < count) {
-            ports.add(DevProcess.freePort());
+            ports.add(ReservedPorts.next());
         }
         List<LocalPostgres> copies = new ArrayList<>();
         for (int free : ports) {
@@ -107,7 +105,7 @@ public final class LocalPostgres implements AutoCloseable {
      * @param name      its {@code application_name} at the primary
      */
     public LocalPostgres standby(Path directory, String name) throws IOException {
-        LocalPostgres standby = copy(directory, FreePort.on(InetAddress.getLoopbackAddress()));
+        LocalPostgres standby = copy(directory, ReservedPorts.next());
         user.writePrivate(standby.data.resolve("standby.signal"), new byte[0]);
         standby.settings.put(
                 "primary_conninfo", "host=127.0.0.1 port=%d user=local application_name=%s".formatted(port, name));
@@ -137,7 +135,7 @@ public final class LocalPostgres implements AutoCloseable {
                 "",
                 limit);
         user.ownTree(copy);
-        return new LocalPostgres(binaries, user, copy, FreePort.on(InetAddress.getLoopbackAddress()));
+        return new LocalPostgres(binaries, user, copy, ReservedPorts.next());
     }
 
     /**
@@ -165,7 +163,7 @@ public final class LocalPostgres implements AutoCloseable {
                 }
             }
         }
-        LocalPostgres server = new LocalPostgres(binaries, user, copy, FreePort.on(InetAddress.getLoopbackAddress()));
+        LocalPostgres server = new LocalPostgres(binaries, user, copy, ReservedPorts.next());
         server.environment = Map.copyOf(environment);
         return server;
     }

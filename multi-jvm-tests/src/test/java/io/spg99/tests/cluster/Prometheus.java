@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
-import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class Prometheus implements AutoCloseable {
             configuration = configuration.replaceAll("_interval: \\w+", "_interval: 2s");
         }
         Files.writeString(directory.resolve("prometheus.yml"), configuration);
-        String address = "127.0.0.1:" + DevProcess.freePort();
+        String address = "127.0.0.1:" + ReservedPorts.next();
         process = new ProcessBuilder(
                         Program.find(PROGRAM).orElseThrow().toString(),
                         "--config.file=prometheus.yml",

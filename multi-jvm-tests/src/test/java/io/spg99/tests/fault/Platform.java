@@ -8,6 +8,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
+import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -49,9 +50,9 @@ final class Platform implements AutoCloseable {
     private Platform(Path directory) throws IOException {
         this.directory = directory;
         this.data = directory.resolve("data");
-        this.clusterPort = DevProcess.freePort();
-        this.httpPort = String.valueOf(DevProcess.freePort());
-        this.gatewayPort = String.valueOf(DevProcess.freePort());
+        this.clusterPort = ReservedPorts.next();
+        this.httpPort = String.valueOf(ReservedPorts.next());
+        this.gatewayPort = String.valueOf(ReservedPorts.next());
         for (String id : SAFEKEEPERS) {
             links.put(id, FaultyLink.open());
         }

@@ -7,6 +7,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ class ReplacedSafekeepersIT {
         data = directory.resolve("data");
         elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.createSymbolicLink(elsewhere.resolve("pki"), data.resolve("pki"));
-        clusterPort = DevProcess.freePort();
+        clusterPort = ReservedPorts.next();
     }
 
     @AfterEach

@@ -4,34 +4,30 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 
-/** For programs that must be told where to listen. */
+/** Chooses ports for programs that must be told where to listen. */
 public final class FreePort {
 
-    private static final int ATTEMPTS = 100;
-
-    private static final AtomicInteger NEXT = new AtomicInteger();
+    /** For each range, the offset of the port that is tried next. */
+    private static final Map<PortRange, Integer> NEXT = new HashMap<>();
 
     private FreePort() {}
 
     /**
-     * Returns a free port of a range. The ports of a configured range are used in turn, because in a small range two
-     * servers that start together would often draw the same one. The default range is large, and several processes of a
-     * machine may share it, so its ports are drawn at random.
+     * Returns a free port of a range. The ports are used in turn, because the previous one may not be bound yet. Each
+     * process begins at a random port, because several processes of a machine may share the range.
      *
      * @throws BindException if all are in use
      */
-    public static int on(InetAddress host, PortRange range) throws IOException {
-        if (range.equals(PortRange.DEFAULT)) {
-            return on(host);
-        }
-        int start = Math.floorMod(NEXT.getAndIncrement(), range.size());
+    public static synchronized int on(InetAddress host, PortRange range) throws IOException {
+        int start = NEXT.getOrDefault(range, ThreadLocalRandom.current().nextInt(range.size()));
         for (int skipped = 0; ; skipped++) {
-            int port = range.first() + (start + skipped) % range.size();
-            try (ServerSocket socket = new ServerSocket(port, 1, host)) {
-                NEXT.addAndGet(skipped);
+            int offset = (start + skipped) % range.size();
+            try (ServerSocket socket = new ServerSocket(range.first() + offset, 1, host)) {
+                NEXT.put(range, offset + 1);
                 return socket.getLocalPort();
             } catch (BindException e) {
                 if (skipped == range.size() - 1) {
@@ -41,19 +37,8 @@ public final class FreePort {
         }
     }
 
-    /** Any on which nobody listens, and which nobody is likely to take before the program does. */
+    /** Returns a free port of {@link PortRange#DEFAULT}. */
     public static int on(InetAddress host) throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            try (ServerSocket socket = new ServerSocket(
-                    ThreadLocalRandom.current().nextInt(PortRange.DEFAULT.first(), PortRange.DEFAULT.last() + 1),
-                    1,
-                    host)) {
-                return socket.getLocalPort();
-            } catch (BindException e) {
-                if (attempt == ATTEMPTS) {
-                    throw e;
-                }
-            }
-        }
+        return on(host, PortRange.DEFAULT);
     }
 }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class FreePortTest {
@@ -27,6 +29,15 @@ class FreePortTest {
         int one = FreePort.on(InetAddress.getLoopbackAddress(), range);
         int other = FreePort.on(InetAddress.getLoopbackAddress(), range);
         assertTrue(one != other && one / 100 == 91 && other / 100 == 91, one + " " + other);
+    }
+
+    @Test
+    void whenManyPortsAreChosenBeforeAnyIsBound_thenNoneIsChosenTwice() throws IOException {
+        Set<Integer> chosen = new HashSet<>();
+        for (int i = 0; i < 1000; i++) {
+            int port = FreePort.on(InetAddress.getLoopbackAddress());
+            assertTrue(chosen.add(port), "port " + port + " was chosen twice");
+        }
     }
 
     @Test

@@ -67,21 +67,38 @@ public final class PlatformKeyRows {
      * Fails with {@link CatalogConflict} if the catalog has a third key.
      */
     public CompletionStage<Done> replaceMasterKey(String old, String next) {
-        CompletionStage<Done> done = sql.transaction(connection -> {
-            lock(connection, "pg_advisory_xact_lock");
-            if (!List.of(old, next).contains(read(connection, MASTER_KEY).orElse(old))) {
-                throw new CatalogConflict("another rotation has replaced the master key: see 'spg99 rotate status'");
-            }
-            return write(connection, MASTER_KEY, next);
-        });
+        return sql.transaction(connection -> {
+                    lock(connection, "pg_advisory_xact_lock");
+                    if (!List.of(old, next)
+                            .contains(read(connection, MASTER_KEY).orElse(old))) {
+                        throw overtaken();
+                    }
+                    return write(connection, MASTER_KEY, next);
+                })
+                .thenCompose(recorded -> resealAll(next));
+    }
+
+    /** Fails with {@link CatalogConflict} as soon as another key is the one that seals. */
+    CompletionStage<Done> resealAll(String fingerprint) {
+        CompletionStage<Done> done = CompletableFuture.completedStage(Done.getInstance());
         for (SealedColumn column : SEALED) {
-            done = done.thenCompose(before -> reseal(column, column.start(), next));
+            done = done.thenCompose(before -> reseal(column, column.start(), fingerprint));
         }
         return done;
     }
 
+    private static CatalogConflict overtaken() {
+        return new CatalogConflict("another rotation has replaced the master key: see 'spg99 rotate status'");
+    }
+
     private CompletionStage<Done> reseal(SealedColumn column, List<String> after, String fingerprint) {
-        return sql.transaction(connection -> column.reseal(connection, after, masterKey, fingerprint))
+        return sql.transaction(connection -> {
+                    // A request can outlive its rotation. It must not go back to the key that the next one deletes.
+                    if (!lockMasterKey(connection).equals(Optional.of(fingerprint))) {
+                        throw overtaken();
+                    }
+                    return column.reseal(connection, after, masterKey, fingerprint);
+                })
                 .thenCompose(last -> last.map(row -> reseal(column, row, fingerprint))
                         .orElseGet(() -> CompletableFuture.completedStage(Done.getInstance())));
     }

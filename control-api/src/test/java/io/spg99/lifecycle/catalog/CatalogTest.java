@@ -501,6 +501,25 @@ class CatalogTest {
     }
 
     @Test
+    void givenALaterRotation_thenALateRequestOfTheEarlierOneSealsNothing() {
+        NewTenant made = get(catalog.tenants().create("demo"));
+        byte[] second = RANDOM.generateSeed(MasterKey.BYTES);
+        byte[] third = RANDOM.generateSeed(MasterKey.BYTES);
+        PlatformKeyRows rows = catalog.platformKeys();
+        rows.masterKey().hold(List.of(key, second));
+        get(rows.replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(second)));
+        rows.masterKey().hold(List.of(second, third));
+        get(rows.replaceMasterKey(MasterKey.fingerprint(second), MasterKey.fingerprint(third)));
+
+        assertInstanceOf(CatalogConflict.class, failure(rows.resealAll(MasterKey.fingerprint(second))));
+
+        rows.masterKey().hold(List.of(third));
+        assertEquals(
+                Optional.of(made.credentials()),
+                get(catalog.tenants().credentials(made.tenant().id())));
+    }
+
+    @Test
     void aRotationKnowsEverySealedColumn() throws SQLException {
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement();

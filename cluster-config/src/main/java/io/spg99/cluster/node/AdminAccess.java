@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.NodeSecret;
 import java.io.IOException;
@@ -28,12 +29,13 @@ public final class AdminAccess {
 
     /** From now on, this node accepts the bootstrap key only if the catalog does. */
     public static void requireCatalog(Path data) throws IOException {
-        if (!requiresCatalog(data)) {
+        if (!Files.exists(data.resolve(CATALOG_MARK))) {
             DurableFiles.write(data.resolve(CATALOG_MARK), new byte[0]);
         }
     }
 
-    static boolean requiresCatalog(Path data) {
-        return Files.exists(data.resolve(CATALOG_MARK));
+    /** A directory that {@code spg99 recover} has filled is new, but its platform has a catalog in the bucket. */
+    static boolean requiresCatalog(Path data) throws IOException {
+        return Files.exists(data.resolve(CATALOG_MARK)) || RecoveryNumber.read(data.resolve("pki")) > 0;
     }
 }

@@ -5,7 +5,6 @@ import java.math.BigInteger;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -64,14 +63,11 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     /** @param certificates none if they could not be read */
     private record Own(List<X509Certificate> certificates) implements Message {}
 
-    private record Stored(CertificateRecords records, List<Waiting> waiting, Optional<Throwable> failure)
-            implements Message {}
+    private record Stored(Optional<Throwable> failure) implements Message {}
 
     private enum Tick implements Message {
         INSTANCE
     }
-
-    private record Waiting(ActorRef<Updated> replyTo, CertificateRecords before, CertificateRecords after) {}
 
     /**
      * @param own       reads this node's certificates, off the actor
@@ -86,20 +82,15 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     private final String name;
     private final Ports ports;
-
-    /** The updates that the next write stores. */
-    private final List<Waiting> waiting = new ArrayList<>();
+    private final StoredCopy<CertificateRecords> file;
 
     /** Each certificate is taken over once, or two nodes with copies of one directory would take turns for ever. */
     private final Set<BigInteger> takenOver = new HashSet<>();
 
     private CertificateRecords records;
-    private CertificateRecords stored = CertificateRecords.EMPTY;
     private List<ActorRef<Message>> peers = List.of();
     private int ticks;
     private boolean reading;
-    private boolean storing;
-    private boolean storeFails;
     private boolean removed;
 
     /** @param records what this node's file contains */
@@ -117,6 +108,13 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
         this.name = name;
         this.records = records;
         this.ports = ports;
+        // Starting from no records writes those that were read once more, which restores a missing pki/revoked.
+        this.file = new StoredCopy<>(
+                CertificateRecords.EMPTY,
+                next -> context.pipeToSelf(
+                        ports.store().apply(next), (done, failure) -> new Stored(Optional.ofNullable(failure))),
+                failure -> context.getLog()
+                        .warn("cannot store the list of certificates, will retry: {}", failure.toString()));
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Peers(listing.getServiceInstances(KEY)));
         context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
@@ -136,14 +134,15 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
             case Own own -> onOwn(own.certificates());
             case Digest digest -> onDigest(digest);
             case Copy copy -> use(records.merge(copy.records()));
-            case Stored done -> onStored(done);
+            case Stored done -> file.onWritten(done.failure(), records);
         }
         return this;
     }
 
     private void onUpdate(Update update) {
-        CertificateRecords after = update.change().apply(records, ports.clock().millis());
-        waiting.add(new Waiting(update.replyTo(), records, after));
+        CertificateRecords before = records;
+        CertificateRecords after = update.change().apply(before, ports.clock().millis());
+        file.afterNextWrite(stored -> update.replyTo().tell(new Updated(before, after, stored)));
         publish(after);
     }
 
@@ -199,39 +198,6 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     private void use(CertificateRecords next) {
         records = next.withoutExpired(ports.clock().millis());
-        store();
-    }
-
-    /** One write runs at a time, so that an older copy never replaces a newer one. */
-    private void store() {
-        if (storing || (records.equals(stored) && waiting.isEmpty())) {
-            return;
-        }
-        storing = true;
-        CertificateRecords written = records;
-        List<Waiting> answered = List.copyOf(waiting);
-        waiting.clear();
-        getContext()
-                .pipeToSelf(
-                        ports.store().apply(written),
-                        (done, failure) -> new Stored(written, answered, Optional.ofNullable(failure)));
-    }
-
-    /** The next tick repeats a write that has failed. */
-    private void onStored(Stored done) {
-        storing = false;
-        boolean failed = done.failure().isPresent();
-        done.waiting().forEach(one -> one.replyTo().tell(new Updated(one.before(), one.after(), !failed)));
-        if (!failed) {
-            stored = done.records();
-            store();
-        } else if (!storeFails) {
-            getContext()
-                    .getLog()
-                    .warn(
-                            "cannot store the list of certificates, will retry: {}",
-                            done.failure().get().toString());
-        }
-        storeFails = failed;
+        file.store(records);
     }
 }

@@ -7,7 +7,6 @@ import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,13 +62,11 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     private record ReachabilityChanged(ClusterEvent.ReachabilityEvent event) implements Message {}
 
-    private record Stored(NodeRecords records, List<Waiting> waiting, Optional<Throwable> failure) implements Message {}
+    private record Stored(Optional<Throwable> failure) implements Message {}
 
     private enum Tick implements Message {
         INSTANCE
     }
-
-    private record Waiting(ActorRef<Outcome> replyTo, ClusterNode node) {}
 
     /**
      * @param drain     begins or ends the drain of this node
@@ -89,19 +86,14 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     private final Ports ports;
     private final Cluster cluster;
     private final SeenMember self;
+    private final StoredCopy<NodeRecords> file;
 
     /** By uid. */
     private final Map<Long, SeenMember> members = new HashMap<>();
 
     private final Map<Long, Load> loads = new HashMap<>();
 
-    /** The requests whose changes the next write stores. */
-    private final List<Waiting> waiting = new ArrayList<>();
-
     private NodeRecords records;
-    private NodeRecords stored;
-    private boolean storing;
-    private boolean storeFails;
 
     /** The entries that contradicted the members at the last tick. */
     private Set<String> contradicting = Set.of();
@@ -119,7 +111,11 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         context.setLoggerName(NodeRegistry.class);
         this.ports = ports;
         this.records = stored;
-        this.stored = stored;
+        this.file = new StoredCopy<>(
+                stored,
+                next -> context.pipeToSelf(
+                        ports.store().apply(next), (done, failure) -> new Stored(Optional.ofNullable(failure))),
+                failure -> context.getLog().warn("cannot store the list of nodes, will retry: {}", failure.toString()));
         this.cluster = Cluster.get(context.getSystem());
         this.self = SeenMember.of(cluster.selfMember(), true, now()).joining();
         cluster.subscriptions()
@@ -146,7 +142,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
             case Report report -> onReport(report);
             case Copy copy -> onCopy(copy);
             case Request request -> onRequest(request);
-            case Stored done -> onStored(done);
+            case Stored done -> file.onWritten(done.failure(), records);
         }
         ports.publish().accept(table());
         return this;
@@ -190,7 +186,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                     .filter(earlier::contains)
                     .forEach(name -> use(records.corrected(name, members.values(), now())));
         }
-        store();
+        file.store(records);
         report();
     }
 
@@ -226,10 +222,14 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                     case REMOVE -> records.removed(name, now());
                 });
         peers().forEach(member -> sendCopy(registryOf(member)));
-        waiting.add(new Waiting(
-                request.replyTo(),
-                table().node(name).or(() -> before.node(name)).orElseThrow()));
-        store();
+        ClusterNode node = table().node(name).or(() -> before.node(name)).orElseThrow();
+        file.afterNextWrite(stored -> request.replyTo().tell(stored ? new ClusterNodes.Changed(node) : notStored()));
+        file.store(records);
+    }
+
+    private Outcome notStored() {
+        return new ClusterNodes.Failed("the change is in effect, but node \"" + self.name()
+                + "\" cannot store it: check the disk of its data directory");
     }
 
     private void use(NodeRecords next) {
@@ -241,44 +241,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
             ports.drain().accept(drained);
             report();
         }
-        store();
-    }
-
-    /** One write runs at a time, so that an older copy never replaces a newer one. */
-    private void store() {
-        if (storing || (records.equals(stored) && waiting.isEmpty())) {
-            return;
-        }
-        storing = true;
-        NodeRecords written = records;
-        List<Waiting> answered = List.copyOf(waiting);
-        waiting.clear();
-        getContext()
-                .pipeToSelf(
-                        ports.store().apply(written),
-                        (done, failure) -> new Stored(written, answered, Optional.ofNullable(failure)));
-    }
-
-    /** The next tick repeats a write that has failed. */
-    private void onStored(Stored done) {
-        storing = false;
-        if (done.failure().isEmpty()) {
-            stored = done.records();
-            done.waiting().forEach(one -> one.replyTo().tell(new ClusterNodes.Changed(one.node())));
-            store();
-        } else {
-            if (!storeFails) {
-                getContext()
-                        .getLog()
-                        .warn(
-                                "cannot store the list of nodes, will retry: {}",
-                                done.failure().get().toString());
-            }
-            Outcome failed = new ClusterNodes.Failed("the change is in effect, but node \"" + self.name()
-                    + "\" cannot store it: check the disk of its data directory");
-            done.waiting().forEach(one -> one.replyTo().tell(failed));
-        }
-        storeFails = done.failure().isPresent();
+        file.store(records);
     }
 
     private void report() {

@@ -11,7 +11,10 @@ process.env.TZ = 'Europe/Berlin';
 const now = Date.parse('2026-12-26T14:00:00Z');
 
 let state = Number(BigInt.asUintN(30, BigInt(process.env.SEED))) + 1;
-const random = (below) => (state = (state * 48271) % 2147483647) % below;
+function random(below) {
+  state = (state * 48271) % 2147483647;
+  return state % below;
+}
 
 test('moments are read as people type them', () => {
   for (const [at, ...texts] of [
@@ -28,7 +31,9 @@ test('moments are read as people type them', () => {
     ['2026-07-01T10:00:00.000Z', '2026-07-01 12:00'],
     ['2026-10-25T00:30:00.000Z', '2026-10-25 02:30'],
   ]) {
-    texts.forEach((text) => assert.equal(parseMoment(text, now)?.at, at, text));
+    for (const text of texts) {
+      assert.equal(parseMoment(text, now)?.at, at, text);
+    }
   }
 });
 
@@ -56,7 +61,9 @@ test('an expiry is in the future, or never', () => {
   assert.equal(parseExpiry('7d', now).time, now + 7 * DAY);
   assert.equal(parseExpiry('in 2 hours', now).time, now + 2 * HOUR);
   assert.equal(parseExpiry('09:00', now).at, '2026-12-27T08:00:00.000Z');
-  ['2026-01-01', '2h ago', '0s', '7'].forEach((text) => assert.equal(parseExpiry(text, now), undefined, text));
+  for (const text of ['2026-01-01', '2h ago', '0s', '7']) {
+    assert.equal(parseExpiry(text, now), undefined, text);
+  }
 });
 
 test('LSNs are compared as numbers', () => {
@@ -71,9 +78,16 @@ test('the time line loses no mark, and stays inside the window', () => {
     const isInside = (time) => time >= range.from && time <= range.to;
     assert.ok(range.from >= window.from && range.to <= window.to);
     const marks = Array.from({ length: 300 }, () => ({ time: range.from - 50 + random(Math.ceil(range.to - range.from) + 100) }));
-    const groups = clusters(marks.sort((one, other) => one.time - other.time), range, 20);
+    const groups = clusters(
+      marks.sort((one, other) => one.time - other.time),
+      range,
+      20,
+    );
     assert.ok(groups.length <= 21);
-    assert.deepEqual(groups.flat(), marks.filter(({ time }) => isInside(time)));
+    assert.deepEqual(
+      groups.flat(),
+      marks.filter(({ time }) => isInside(time)),
+    );
     const { times } = ticks(range, 6);
     assert.ok(times.length <= 7 && times.every(isInside), JSON.stringify(range));
   }

@@ -5,7 +5,7 @@ import { addressOf, get } from './api.js';
 import { count, moment } from './format.js';
 import { familyOf, shortened } from './lineage.js';
 import * as live from './live.js';
-import { branchTagsView, depthClass, shownState, stateView, update, valueOf, why } from './ui.js';
+import { branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -98,10 +98,12 @@ export class BranchTree {
     };
     return html`<section class="card branches">
       <h2>${t('lane_branch')}</h2>
-      ${family.length > ROWS_AT_ONCE || this.searched
-        ? html`<input type="search" placeholder=${t('search_branches')} aria-label=${t('search_branches')}
-            @input=${(/** @type {Event} */ event) => set({ searched: valueOf(event) })} />`
-        : nothing}
+      ${
+        family.length > ROWS_AT_ONCE || this.searched
+          ? html`<input type="search" placeholder=${t('search_branches')} aria-label=${t('search_branches')}
+            @input=${(/** @type {Event} */ event) => set({ searched: inputValue(event) })} />`
+          : nothing
+      }
       <ul class="events">${shown.map((row) => this.rowView(row, database))}</ul>
       ${family.length === 1 && this.isComplete ? html`<p class="hint">${t('no_branches')}</p>` : nothing}
       ${hidden > 0 ? html`<button class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
@@ -114,10 +116,12 @@ export class BranchTree {
   rowView({ name, depth, database }, current) {
     return html`<li aria-level=${depth + 1} aria-current=${database?.id === current.id}>
       <div class=${depthClass(depth)}>
-        ${database
-          ? html`<p><a href="${addressOf(database)}/history">${name}</a> ${branchTagsView(database)}</p>
+        ${
+          database
+            ? html`<p><a href="${addressOf(database)}/history">${name}</a> ${branchTagsView(database)}</p>
               ${database.branched_at ? html`<small>${t('as_of', { moment: moment(database.branched_at) })}</small>` : nothing}`
-          : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`}
+            : html`<p>${name} ${this.isComplete ? html`<small class="tag">${t('u_deleted')}</small>` : nothing}</p>`
+        }
       </div>
       ${database ? stateView(shownState(database)) : nothing}
     </li>`;

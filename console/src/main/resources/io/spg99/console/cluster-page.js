@@ -95,10 +95,7 @@ function problemsView({ status, problems }) {
   return html`<h2>${t('problems')}</h2>
     <ul class="problems">
       ${problems.map(problemView)}
-      ${roles.map(
-        ([role, { detail }]) =>
-          html`<li class="card"><h3>${t('role_not_ready', { role })}</h3><p lang="en">${detail}</p></li>`,
-      )}
+      ${roles.map(([role, { detail }]) => html`<li class="card"><h3>${t('role_not_ready', { role })}</h3><p lang="en">${detail}</p></li>`)}
     </ul>`;
 }
 

@@ -80,6 +80,8 @@ function record(health) {
     contact.lastAt = new Date().toISOString();
   }
   if (isNews) {
-    listeners.forEach((listener) => listener(wasLost && !isLost()));
+    for (const listener of listeners) {
+      listener(wasLost && !isLost());
+    }
   }
 }

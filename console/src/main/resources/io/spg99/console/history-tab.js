@@ -12,7 +12,7 @@ import { isLsn, localText, lsnDistance, momentAt, NOW, parseMoment } from './mom
 import { askToRestore } from './restoring.js';
 import { may } from './rights.js';
 import { Timeline } from './timeline.js';
-import { attempt, failedView, loadingView, update, valueOf, why } from './ui.js';
+import { attempt, failedView, valueOf as inputValue, loadingView, update, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -79,7 +79,8 @@ export class HistoryPage {
 
   /** @param {string} stamp */
   async load(stamp) {
-    const mine = (this.loaded = { stamp, time: Date.now() });
+    const mine = { stamp, time: Date.now() };
+    this.loaded = mine;
     try {
       const fresh = await get(`${pathOf(this.host)}/history?limit=${COMMITS_PER_REQUEST}`);
       if (mine === this.loaded) {
@@ -169,7 +170,7 @@ export class HistoryPage {
     const chosen = (isBareLsn && marks.find(({ at }) => at === this.chosen?.at)) || this.chosen;
     const fault = !chosen ? t('moment_unreadable') : isOutside(chosen, window) ? t('moment_outside', { earliest: moment(history.earliest) }) : '';
     const usable = fault || database.restoring ? undefined : chosen;
-    const onInput = (/** @type {Event} */ event) => this.choose(parseMoment(valueOf(event), serverTime()), valueOf(event));
+    const onInput = (/** @type {Event} */ event) => this.choose(parseMoment(inputValue(event), serverTime()), inputValue(event));
     return html`<section class="card chooser">
       <h2>${t('choose_moment')}</h2>
       ${this.timeline.view(window, marks, chosen)}
@@ -181,15 +182,19 @@ export class HistoryPage {
         <div id="chosen" role="status">${chosen ? momentView(chosen) : nothing} ${fault ? html`<p class="problem">${fault}</p>` : nothing}</div>
       </div>
       <div class="chips">
-        ${may('can_create_db')
-          ? html`<button class="primary" ?disabled=${!usable || this.isOpeningPreview} @click=${() => usable && this.preview(database, usable)}>
+        ${
+          may('can_create_db')
+            ? html`<button class="primary" ?disabled=${!usable || this.isOpeningPreview} @click=${() => usable && this.preview(database, usable)}>
                 ${t(this.isOpeningPreview ? 'preview_opening' : 'preview_open')}
               </button>
               <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToBranch(database, usable)}>${t('branch_here')}</button>`
-          : nothing}
-        ${may('can_delete')
-          ? html`<button class="quiet bad" ?disabled=${!usable || usable === NOW} @click=${() => usable && this.restore(database, usable)}>${t('restore_here')}</button>`
-          : nothing}
+            : nothing
+        }
+        ${
+          may('can_delete')
+            ? html`<button class="quiet bad" ?disabled=${!usable || usable === NOW} @click=${() => usable && this.restore(database, usable)}>${t('restore_here')}</button>`
+            : nothing
+        }
       </div>
       ${this.previewProblem ? html`<p class="problem" role="alert">${why(this.previewProblem)}</p>` : nothing}
       <p class="hint">${t(may('can_create_db') ? 'preview_hint' : 'no_branching')} ${may('can_delete') ? nothing : t('no_restoring')}</p>
@@ -228,9 +233,11 @@ export class HistoryPage {
       <h2>${t('lane_commit')}</h2>
       <ol class="events">${commits.slice(0, this.shownCommits).map(rowView)}</ol>
       ${commits.length === 0 ? html`<p class="hint">${t('no_notable_commits')}</p>` : nothing}
-      ${history.more_commits || commits.length > this.shownCommits
-        ? html`<button class="quiet" @click=${() => attempt(() => this.showOlder(history))}>${t('older')}</button>`
-        : nothing}
+      ${
+        history.more_commits || commits.length > this.shownCommits
+          ? html`<button class="quiet" @click=${() => attempt(() => this.showOlder(history))}>${t('older')}</button>`
+          : nothing
+      }
     </section>`;
   }
 
@@ -246,9 +253,11 @@ export class HistoryPage {
           ${prepared.length > 0 ? html`<p class="hint">${t('still_prepared', { names: prepared.join(', ') })}</p>` : nothing}
           <small>${timeView(restore.at)}${before ? nothing : ` · ${t('no_undo')}`}</small>
         </div>
-        ${before && may('can_delete')
-          ? html`<button class="quiet small" ?disabled=${database.restoring} @click=${() => this.restore(database, before)}>${t('undo')}</button>`
-          : nothing}
+        ${
+          before && may('can_delete')
+            ? html`<button class="quiet small" ?disabled=${database.restoring} @click=${() => this.restore(database, before)}>${t('undo')}</button>`
+            : nothing
+        }
       </li>`;
     };
     const showAll = () => {

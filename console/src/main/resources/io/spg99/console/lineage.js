@@ -37,7 +37,11 @@ export function isPreview({ name, parent, created_at, expires_at }) {
  */
 export function nested(databases) {
   const ids = new Set(databases.map(({ id }) => id));
-  return descend(databases.filter(({ parent_id }) => !parent_id || !ids.has(parent_id)), 0, databases);
+  return descend(
+    databases.filter(({ parent_id }) => !parent_id || !ids.has(parent_id)),
+    0,
+    databases,
+  );
 }
 
 /**
@@ -94,7 +98,11 @@ function ancestors(byId, database) {
 function descend(roots, depth, all) {
   /** @type {Map<string | null, Database[]>} */
   const children = new Map();
-  all.forEach((one) => children.get(one.parent_id)?.push(one) ?? children.set(one.parent_id, [one]));
+  for (const one of all) {
+    const siblings = children.get(one.parent_id) ?? [];
+    siblings.push(one);
+    children.set(one.parent_id, siblings);
+  }
   /** @type {(databases: Database[], depth: number) => Required<TreeRow>[]} */
   const rowsOf = (databases, depth) => databases.map((database) => ({ id: database.id, name: database.name, depth, database })).reverse();
   const waiting = rowsOf(roots, depth);

@@ -96,9 +96,7 @@ function factsView(node, report, troubled, isStale) {
     ['node_version', node.version],
     ['node_address', node.address],
   ];
-  const certificates = (report?.certificates ?? []).toSorted(
-    (one, other) => Date.parse(one.expires_at) - Date.parse(other.expires_at),
-  );
+  const certificates = (report?.certificates ?? []).toSorted((one, other) => Date.parse(one.expires_at) - Date.parse(other.expires_at));
   return html`<dl class="facts">
       ${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${t(name)}</dt><dd>${value}</dd></div>`)}
     </dl>
@@ -123,8 +121,7 @@ function certificatesView(certificates, isBad) {
 function actionsView(node, isAlone, changed) {
   const action = node.drained ? 'undrain' : 'drain';
   /** @param {string} name @param {() => void} open */
-  const button = (name, open) =>
-    html`<button class="quiet small ${name}" aria-label="${t(name)} ${node.name}" @click=${open}>${t(name)}</button>`;
+  const button = (name, open) => html`<button class="quiet small ${name}" aria-label="${t(name)} ${node.name}" @click=${open}>${t(name)}</button>`;
   return html`<footer>
     ${node.drained || (node.roles.includes('compute') && !isAlone) ? button(action, () => askToDrain(node, action, changed)) : nothing}
     ${GONE.includes(node.state) ? button('remove_node', () => askToRemove(node, changed)) : nothing}

@@ -1,7 +1,7 @@
 // The strip above a branch's tabs. It says where the branch comes from, and offers what can be done with a branch or a preview.
 
 import { html, nothing } from 'lit-html';
-import { addressOf, ApiError, get, pathOf } from './api.js';
+import { ApiError, addressOf, get, pathOf } from './api.js';
 import { askToDiscard, chosenPoint, deletePreview, keepPreview } from './branching.js';
 import { momentView } from './history-texts.js';
 import { isPreview } from './lineage.js';
@@ -83,9 +83,9 @@ export class Origin {
     };
     const restore = () => this.withParent(preview, (parent) => point && askToRestore(parent, point, restored, discardView));
     const keep = () => attempt(() => keepPreview(preview).then(() => this.host.load()));
-    return html`${may('can_delete') && point && !this.isParentDeleted
-      ? html`<button class="primary" @click=${restore}>${t('preview_restore', preview)}</button>`
-      : nothing}
+    return html`${
+      may('can_delete') && point && !this.isParentDeleted ? html`<button class="primary" @click=${restore}>${t('preview_restore', preview)}</button>` : nothing
+    }
     ${may('can_scale') ? html`<button class="quiet" @click=${keep}>${t('preview_keep')}</button>` : nothing}
     ${may('can_delete') ? html`<button class="quiet bad" @click=${() => askToDiscard(preview, next)}>${t('preview_discard')}</button>` : nothing}`;
   }

@@ -18,10 +18,7 @@ export function poll(load, millis) {
       timer = setTimeout(runWhenShown, millis);
     }
   };
-  const runWhenShown = () =>
-    document.hidden
-      ? document.addEventListener('visibilitychange', runWhenShown, { once: true, signal: stopped.signal })
-      : run();
+  const runWhenShown = () => (document.hidden ? document.addEventListener('visibilitychange', runWhenShown, { once: true, signal: stopped.signal }) : run());
   run();
   return () => {
     stopped.abort();

@@ -5,7 +5,7 @@ import { live as asTyped } from 'lit-html/directives/live.js';
 import { count, moment } from './format.js';
 import { canZoomIn, clusters, rangeAround, share, ticks } from './marks.js';
 import { DAY, momentAt, NOW } from './moments.js';
-import { update, valueOf } from './ui.js';
+import { valueOf as inputValue, update } from './ui.js';
 import { language, t } from './words.js';
 
 /** @typedef {import('./marks.js').Mark} Mark */
@@ -74,7 +74,11 @@ export class Timeline {
         ${KINDS.map(
           (kind) => html`<div class="lane">
             <small>${t(`lane_${kind}`)}</small>
-            ${clusters(marks.filter((mark) => mark.kind === kind), range, width / 30).map((group) => this.markView(group, range, chosen, zoom))}
+            ${clusters(
+              marks.filter((mark) => mark.kind === kind),
+              range,
+              width / 30,
+            ).map((group) => this.markView(group, range, chosen, zoom))}
           </div>`,
         )}
         ${time !== undefined && time >= range.from && time <= range.to ? html`<i class="cursor" .style=${leftAt(range, time)}></i>` : nothing}
@@ -118,7 +122,7 @@ export class Timeline {
    */
   sliderView(range, chosen, time) {
     const onInput = (/** @type {Event} */ event) => {
-      const step = Number(valueOf(event));
+      const step = Number(inputValue(event));
       const second = Math.round((range.from + ((range.to - range.from) * step) / STEPS) / 1000) * 1000;
       // The window begins at a time that has a finer fraction than a Date, so its first millisecond may be outside.
       const picked = step === STEPS && !this.range ? NOW : momentAt(Math.ceil(Math.max(range.from + 1, Math.min(second, range.to))));

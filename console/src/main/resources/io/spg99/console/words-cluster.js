@@ -10,16 +10,15 @@ const CLUSTER_WORDS = {
     problem_since: 'since {moment} ({ago})',
     state_since: 'since {moment}',
     what_to_do: 'What to do:',
-    fix_member: 'Check the machine and its network, run “spg99 doctor” there, and start the node. ' +
-      'If the machine will not come back, remove the node.',
-    fix_safekeeper: 'Start the Safekeeper’s node, or replace the Safekeeper if its disk is lost. ' +
-      'Commits need two of the three Safekeepers, so do not stop another one.',
+    fix_member: 'Check the machine and its network, run “spg99 doctor” there, and start the node. ' + 'If the machine will not come back, remove the node.',
+    fix_safekeeper:
+      'Start the Safekeeper’s node, or replace the Safekeeper if its disk is lost. ' + 'Commits need two of the three Safekeepers, so do not stop another one.',
     fix_pageserver: 'Read the log of the Pageserver’s node, and start the node if it has stopped.',
-    fix_object_storage: 'Run “spg99 doctor” on the machine. It checks the endpoint, the bucket and the keys. ' +
+    fix_object_storage:
+      'Run “spg99 doctor” on the machine. It checks the endpoint, the bucket and the keys. ' +
       'WAL collects on the Safekeepers’ disks until uploads work again.',
     fix_disk: 'Free some space or enlarge the disk. On a Safekeeper, also check the snapshot and archive lag below.',
-    fix_certificate: 'If the certificate is your own, replace its files. Otherwise run “spg99 doctor” on the machine ' +
-      'to see why it was not renewed.',
+    fix_certificate: 'If the certificate is your own, replace its files. Otherwise run “spg99 doctor” on the machine ' + 'to see why it was not renewed.',
     machines: 'Machines',
     n_ready: 'Healthy',
     n_degraded: 'Degraded',
@@ -52,12 +51,14 @@ const CLUSTER_WORDS = {
     wal_lag: 'Lag',
     snapshot_lag: 'Snapshot lag',
     archive_lag: 'Archive lag',
-    lag_hint: 'Each lag is the largest among the awake databases. Snapshot lag is the WAL since the latest snapshot. ' +
+    lag_hint:
+      'Each lag is the largest among the awake databases. Snapshot lag is the WAL since the latest snapshot. ' +
       'Archive lag is how far object storage is behind the commits.',
     open_page_reads: 'Page cache and reads of each node',
     drain: 'Drain',
     drain_question: 'Drain {name}?',
-    drain_hint: 'The node hands its databases over to other nodes, and their clients pause briefly. ' +
+    drain_hint:
+      'The node hands its databases over to other nodes, and their clients pause briefly. ' +
       'It takes no databases until you undrain it, even after a restart. Its other roles keep running.',
     drain_done: '{name} is being drained.',
     undrain: 'Undrain',
@@ -66,8 +67,8 @@ const CLUSTER_WORDS = {
     undrain_done: '{name} is no longer drained.',
     remove_node: 'Remove',
     remove_node_question: 'Remove {name}?',
-    remove_node_hint: 'The node leaves the list, and its certificates stop working. ' +
-      'To come back, the machine must join with a new token. Type {name} to confirm.',
+    remove_node_hint:
+      'The node leaves the list, and its certificates stop working. ' + 'To come back, the machine must join with a new token. Type {name} to confirm.',
     remove_node_done: '{name} is removed.',
     pages_node: 'Node',
     pages_all_nodes: 'All nodes',
@@ -76,8 +77,8 @@ const CLUSTER_WORDS = {
     pages_from_pageserver: 'Read from a Pageserver',
     pages_from_bucket: 'Read from the bucket',
     pages_requests: 'Requests to object storage',
-    pages_hint: 'Values are totals since each node started. A read is shown with its mean time and its count. ' +
-      'A platform over a local directory has no page cache.',
+    pages_hint:
+      'Values are totals since each node started. A read is shown with its mean time and its count. ' + 'A platform over a local directory has no page cache.',
   },
   ru: {
     problems: 'Проблемы',
@@ -86,16 +87,16 @@ const CLUSTER_WORDS = {
     problem_since: 'с {moment} ({ago})',
     state_since: 'с {moment}',
     what_to_do: 'Что делать:',
-    fix_member: 'Проверьте машину и её сеть, выполните на ней «spg99 doctor» и запустите узел. ' +
-      'Если машина не вернётся, удалите узел.',
-    fix_safekeeper: 'Запустите узел с этим Safekeeper или замените Safekeeper, если его диск потерян. ' +
+    fix_member: 'Проверьте машину и её сеть, выполните на ней «spg99 doctor» и запустите узел. ' + 'Если машина не вернётся, удалите узел.',
+    fix_safekeeper:
+      'Запустите узел с этим Safekeeper или замените Safekeeper, если его диск потерян. ' +
       'Для коммитов нужны два Safekeeper из трёх, поэтому не останавливайте остальные.',
     fix_pageserver: 'Прочитайте журнал узла с Pageserver и запустите узел, если он остановлен.',
-    fix_object_storage: 'Выполните на машине «spg99 doctor»: он проверит адрес, бакет и ключи. ' +
-      'Пока выгрузка не работает, WAL копится на дисках Safekeeper.',
+    fix_object_storage:
+      'Выполните на машине «spg99 doctor»: он проверит адрес, бакет и ключи. ' + 'Пока выгрузка не работает, WAL копится на дисках Safekeeper.',
     fix_disk: 'Освободите место или увеличьте диск. Для Safekeeper проверьте ниже отставание снимков и архива.',
-    fix_certificate: 'Если это ваш собственный сертификат, замените его файлы. Иначе выполните на машине ' +
-      '«spg99 doctor», чтобы узнать, почему он не обновился.',
+    fix_certificate:
+      'Если это ваш собственный сертификат, замените его файлы. Иначе выполните на машине ' + '«spg99 doctor», чтобы узнать, почему он не обновился.',
     machines: 'Машины',
     n_ready: 'Исправен',
     n_degraded: 'Есть проблемы',
@@ -128,12 +129,14 @@ const CLUSTER_WORDS = {
     wal_lag: 'Отставание',
     snapshot_lag: 'Отставание снимков',
     archive_lag: 'Отставание архива',
-    lag_hint: 'Показаны наибольшие значения среди работающих баз. Отставание снимков — это WAL после последнего ' +
+    lag_hint:
+      'Показаны наибольшие значения среди работающих баз. Отставание снимков — это WAL после последнего ' +
       'снимка. Отставание архива — это время, на которое объектное хранилище отстаёт от коммитов.',
     open_page_reads: 'Кэш и чтение страниц по узлам',
     drain: 'Вывести из работы',
     drain_question: 'Вывести {name} из работы?',
-    drain_hint: 'Узел передаст свои базы другим узлам, и их клиенты ненадолго приостановятся. Он не будет принимать ' +
+    drain_hint:
+      'Узел передаст свои базы другим узлам, и их клиенты ненадолго приостановятся. Он не будет принимать ' +
       'базы даже после перезапуска, пока вы не вернёте его в работу. Остальные его роли продолжат работать.',
     drain_done: 'Узел {name} выводится из работы.',
     undrain: 'Вернуть в работу',
@@ -142,7 +145,8 @@ const CLUSTER_WORDS = {
     undrain_done: 'Узел {name} возвращён в работу.',
     remove_node: 'Удалить',
     remove_node_question: 'Удалить {name}?',
-    remove_node_hint: 'Узел исчезнет из списка, а его сертификаты перестанут действовать. ' +
+    remove_node_hint:
+      'Узел исчезнет из списка, а его сертификаты перестанут действовать. ' +
       'Чтобы вернуться, машине понадобится новый токен. Для подтверждения введите {name}.',
     remove_node_done: 'Узел {name} удалён.',
     pages_node: 'Узел',
@@ -152,8 +156,8 @@ const CLUSTER_WORDS = {
     pages_from_pageserver: 'Чтение с Pageserver',
     pages_from_bucket: 'Чтение из бакета',
     pages_requests: 'Запросы к объектному хранилищу',
-    pages_hint: 'Значения накоплены с момента запуска узла. Для чтений указаны среднее время и количество. ' +
-      'У платформы на локальном каталоге нет кэша страниц.',
+    pages_hint:
+      'Значения накоплены с момента запуска узла. Для чтений указаны среднее время и количество. ' + 'У платформы на локальном каталоге нет кэша страниц.',
   },
 };
 

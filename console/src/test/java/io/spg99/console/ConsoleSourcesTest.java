@@ -30,6 +30,10 @@ class ConsoleSourcesTest {
 
     private static final String TYPESCRIPT = "typescript@5.9.3";
 
+    private static final String BIOME = "@biomejs/biome@2.6.11";
+
+    private static final String FORMAT_COMMAND = "(cd console && npx --yes " + BIOME + " check --write)";
+
     private static final String LIBRARIES = "META-INF/resources/webjars/";
 
     private static Set<String> names(Pattern pattern, String text) {
@@ -43,7 +47,8 @@ class ConsoleSourcesTest {
 
     @Test
     void everyLanguageHasEveryTextAndEveryTextThatIsUsedExists() throws IOException {
-        Pattern key = Pattern.compile("(?m)^    (\\w+): ");
+        // The formatter moves a long text to the line after its name.
+        Pattern key = Pattern.compile("(?m)^    (\\w+):\\s");
         Set<String> english = new TreeSet<>();
         for (String file :
                 List.of("words.js", "words-charts.js", "words-cluster.js", "words-data.js", "words-history.js")) {
@@ -82,6 +87,27 @@ class ConsoleSourcesTest {
         int status = check.waitFor();
         assumeTrue(!output.contains("npm error"), () -> "needs npm's registry to fetch TypeScript: " + output);
         assertEquals(0, status, output);
+    }
+
+    /** Biome reads {@code biome.jsonc} in the module's directory, which lists the older files that it skips. */
+    @Test
+    void newFilesAreFormattedAndPassTheLinter() throws IOException, InterruptedException {
+        assumeTrue(isInstalled("npx"), "needs Node with npx to check the format of the Console's JavaScript");
+        Process check = new ProcessBuilder("npx", "--yes", BIOME, "ci", "--error-on-warnings", "--colors=off")
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(check.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        int status = check.waitFor();
+        assumeTrue(!output.contains("npm error"), () -> "needs npm's registry to fetch Biome: " + output);
+        assertEquals(0, status, () -> output + "To format the files, run: " + FORMAT_COMMAND);
+    }
+
+    /** Another version of Biome may format differently. */
+    @Test
+    void contributorsFormatWithTheVersionThatChecks() throws IOException {
+        assertTrue(
+                Files.readString(Path.of("../CONTRIBUTING.md")).contains(FORMAT_COMMAND),
+                "CONTRIBUTING.md must give the command " + FORMAT_COMMAND);
     }
 
     static boolean isInstalled(String program) {

@@ -31,6 +31,9 @@ public final class Evacuation {
     private static final Duration DRAIN_ROUND = Duration.ofMillis(200);
     private static final Duration QUIET_ROUND = Duration.ofSeconds(1);
 
+    /** The offer depends on all databases of the node, so it is computed once for the answers within this time. */
+    private static final Duration ANSWER_BATCH = Duration.ofMillis(10);
+
     /** How many shards a node with more than its share examines in a round. */
     private static final int EXAMINED = 10;
 
@@ -65,7 +68,8 @@ public final class Evacuation {
 
     private enum Timer implements Message {
         ROUND,
-        PATIENCE
+        PATIENCE,
+        ANSWER_BATCH
     }
 
     /**
@@ -152,12 +156,21 @@ public final class Evacuation {
             case AwaitEnd await -> onAwaitEnd(await.replyTo());
             case Hosting hosting -> hosted = hosting.runs();
             case Listed listed -> onListed(listed.listing());
-            case Answered answer -> answered.add(answer.movable());
+            case Answered answer -> onAnswered(answer.movable());
             case Timer timer -> onTimer(timer);
         }
-        exchange.tell(new NodeStateExchange.Told(
-                new NodeState(name, host, mode == Intake.OPEN, shards.size(), offered(), hosted)));
+        if (!(message instanceof Answered)) {
+            exchange.tell(new NodeStateExchange.Told(
+                    new NodeState(name, host, mode == Intake.OPEN, shards.size(), offered(), hosted)));
+        }
         return Behaviors.same();
+    }
+
+    private void onAnswered(Movable movable) {
+        answered.add(movable);
+        if (!timers.isTimerActive(Timer.ANSWER_BATCH)) {
+            timers.startSingleTimer(Timer.ANSWER_BATCH, ANSWER_BATCH);
+        }
     }
 
     private void onMode(Mode next) {
@@ -187,6 +200,7 @@ public final class Evacuation {
         switch (timer) {
             case ROUND -> beginRound();
             case PATIENCE -> urgent = true;
+            case ANSWER_BATCH -> {}
         }
     }
 

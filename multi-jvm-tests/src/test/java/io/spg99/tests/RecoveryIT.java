@@ -188,6 +188,26 @@ class RecoveryIT {
         }
     }
 
+    @Test
+    @LongRunning
+    void givenACommitJustBeforeAnOrderlyStop_whenRecovered_thenNothingIsMissing() throws Exception {
+        try (DevProcess dev = DevProcess.start(data)) {
+            recovery.backUpKeys();
+            create(dev, DATABASES, "{\"name\":\"late\"}");
+            sql(dev, "late", "CREATE TABLE t AS SELECT 7 AS x");
+            dev.stop();
+
+            assertRecoverable(recovery.recover("--check"), "late");
+            recovery.destroy(dev);
+        }
+
+        recovery.recover("--yes", "--force");
+
+        try (DevProcess dev = DevProcess.start(data)) {
+            assertEquals("7", sql(dev, "late", "SELECT x FROM t"));
+        }
+    }
+
     private String platform() {
         return data.resolve("objects/system").toFile().list()[0];
     }

@@ -39,6 +39,9 @@ final class Archiving {
     /** The quorum cannot confirm a position for a moment while a writer starts, stops or is replaced. */
     private static final Duration CONFIRM_AGAIN = Duration.ofMillis(50);
 
+    /** An upload takes a fraction of this. Clients that wait for the actor's next node wait for it too. */
+    private static final Duration FINISH_LIMIT = Duration.ofSeconds(1);
+
     private static final int MOST_CALLERS = 1000;
 
     /**
@@ -78,6 +81,15 @@ final class Archiving {
     /** Requests for promises since the database fell asleep. */
     private int searches;
 
+    /** The actor was told to leave its node while it had a writer. */
+    private boolean leavesWriter;
+
+    /** The actor stays only for the last upload: see {@link #finish}. */
+    private boolean finishing;
+
+    /** The last generation whose end the quorum has reported after its writer had stopped. */
+    private int endedGeneration;
+
     Archiving(
             DatabaseContext actor,
             QuorumChild quorum,
@@ -115,6 +127,12 @@ final class Archiving {
                 actor.timers().start(Timer.ARCHIVE, INTERVAL);
             }
         }
+        if (advanced.over() && database.isAsleep()) {
+            endedGeneration = advanced.generation();
+        }
+        if (finishing) {
+            uploadOrLeave(database);
+        }
     }
 
     private Lsn newestEnd(Existing database) {
@@ -147,8 +165,36 @@ final class Archiving {
 
     /** Uploads what the writer has committed, without waiting for the result: the actor is about to leave its node. */
     void flush(Existing database) {
+        leavesWriter |= database.lifecycle() == Lifecycle.READY || database.lifecycle() == Lifecycle.STOPPING;
         if (database.lifecycle() == Lifecycle.READY) {
             catchUp(database, INTERVAL, false, (state, done) -> {});
+        }
+    }
+
+    /**
+     * Uploads the last WAL of a writer that has stopped because the actor leaves. If the whole platform stops, no later
+     * incarnation does that before the next start.
+     *
+     * @return true if the actor must stay until it gets {@link Database.Leave} again, or {@link Timer#LAST_UPLOAD}
+     */
+    boolean finish(Existing database) {
+        if (finishing
+                || !leavesWriter
+                || !database.isAsleep()
+                || lastFailure.isPresent()
+                || !actor.histories().isReachable()) {
+            return false;
+        }
+        finishing = true;
+        actor.timers().start(Timer.LAST_UPLOAD, FINISH_LIMIT);
+        uploadOrLeave(database);
+        return true;
+    }
+
+    private void uploadOrLeave(Existing database) {
+        upload();
+        if (running.isEmpty() && endedGeneration == database.generation()) {
+            actor.tellSelf(Database.Leave.INSTANCE);
         }
     }
 
@@ -303,6 +349,9 @@ final class Archiving {
         running = Optional.empty();
         if (archived.outcome() instanceof Outcome.Failed<?> failed) {
             onFailed(upload, failed.reason());
+            if (finishing) {
+                actor.tellSelf(Database.Leave.INSTANCE);
+            }
             return Step.NOTHING;
         }
         if (lastFailure.isPresent()) {
@@ -316,7 +365,9 @@ final class Archiving {
                 new Measures.Archive(
                         upload.wal().end(), upload.at(), last ? upload.wal().generation() : 0, upload.promised()));
         answer(database, caller -> caller.number() <= upload.callers(), true);
-        if (next.filter(waiting -> waiting.callers() > 0 || waiting.promised() > 0)
+        if (finishing) {
+            uploadOrLeave(database);
+        } else if (next.filter(waiting -> waiting.callers() > 0 || waiting.promised() > 0)
                 .isPresent()) {
             upload();
         } else if (next.isPresent()) {

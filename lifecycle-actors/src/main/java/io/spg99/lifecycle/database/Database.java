@@ -613,7 +613,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return Effect().stop();
         }
         Optional<Step.Go> stop = stopping.onLeave(database);
-        return stop.isPresent() ? perform(database, stop.get()) : Effect().stop();
+        if (stop.isPresent()) {
+            return perform(database, stop.get());
+        }
+        return historyEvents.staysToArchive(database)
+                ? Effect().none()
+                : Effect().stop();
     }
 
     /** Leaving the node, a restore and a handoff freeze the pools. */
@@ -676,7 +681,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case STOP_DEADLINE -> perform(database, stopping.onDeadline(database));
             case KILL_DEADLINE -> runNow(computes::onKillDeadline);
             case LEAVE_DRAINED -> perform(database, stopping.onDrained(database));
-            case LEAVE_DEADLINE -> stopping.isLeaving() ? Effect().stop() : ignoreStale(timer);
+            case LEAVE_DEADLINE, LAST_UPLOAD -> stopping.isLeaving() ? Effect().stop() : ignoreStale(timer);
             case ERROR_PAUSE -> runNow(() -> pools.tell(PoolsCommand.Admit.INSTANCE));
             case PASSIVATE -> runNow(passivation::onDue);
             case CHECK_PAGESERVER -> runNow(() -> storage.onCheckDue(database));

@@ -30,6 +30,8 @@ final class DatabaseTimers {
         LEAVE_DRAINED,
         /** The actor must stop now, whatever its children are doing. */
         LEAVE_DEADLINE,
+        /** The actor that leaves has waited long enough for the upload of its writer's last WAL. */
+        LAST_UPLOAD,
         /** Clients may again wake a database that is in {@code error}. */
         ERROR_PAUSE,
         /** The database has been stopped for long enough that its actor may leave memory. */

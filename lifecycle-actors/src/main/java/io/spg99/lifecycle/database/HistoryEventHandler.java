@@ -95,6 +95,11 @@ final class HistoryEventHandler {
         }
     }
 
+    /** Returns true if the actor, which could now stop, stays to archive the last WAL of its writer. */
+    boolean staysToArchive(Existing database) {
+        return actor.services().history().isPresent() && archiving.finish(database);
+    }
+
     private void onDeleting(Existing database) {
         archiving.forget();
         archiving.giveUp(database);

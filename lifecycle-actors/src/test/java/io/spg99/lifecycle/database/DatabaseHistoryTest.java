@@ -136,6 +136,51 @@ class DatabaseHistoryTest {
         archive(END.plus(8));
     }
 
+    /** The actor is told to leave, and its writer stops. The quorum has not reported the end of the WAL yet. */
+    private World leaving() {
+        World world = running();
+        world.database.tell(Database.Leave.INSTANCE);
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "stopped");
+        world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        return world;
+    }
+
+    @Test
+    void givenAWriter_whenTheActorLeaves_thenItStaysUntilTheLastWalIsArchived() {
+        World world = leaving();
+
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+        FakeHistories.Call<Lsn, HistoryAnswer.Archived> first = histories.nextArchive();
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END.plus(120), List.of(), true));
+        first.answer().complete(new HistoryAnswer.Archived());
+
+        archive(END.plus(120));
+        world.expectStopped();
+    }
+
+    @Test
+    void givenALastUploadThatFails_whenTheActorLeaves_thenItGoesAtOnce() {
+        World world = leaving();
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+
+        histories.nextArchive().answer().completeExceptionally(new IOException("no bucket"));
+
+        world.expectStopped();
+    }
+
+    @Test
+    void givenALastUploadThatHangs_whenTheActorLeaves_thenItGoesAfterASecond() {
+        World world = leaving();
+        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), true));
+        histories.nextArchive();
+
+        world.timePasses(Duration.ofSeconds(1));
+
+        world.expectStopped();
+    }
+
     @Test
     void givenAWriter_whenNowIsLocated_thenTheAnswerWaitsForAConfirmedPositionInTheArchive() {
         World world = running();

@@ -2,6 +2,7 @@ package io.spg99.gateway.login;
 
 import io.netty.util.NetUtil;
 import java.math.BigInteger;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
@@ -19,7 +20,14 @@ public final class AddressRanges {
     /** IPv4 is compared in its IPv6 form, {@code ::ffff:a.b.c.d}, so both ways of writing it mean the same. */
     private static final BigInteger IPV4_PREFIX = BigInteger.valueOf(0xffff).shiftLeft(Integer.SIZE);
 
-    private record Range(BigInteger network, int hostBits) {}
+    private record Range(BigInteger network, int hostBits) {
+
+        /** A wide IPv6 range such as {@code ::/0} includes the IPv6 form of IPv4, but must not let IPv4 clients in. */
+        boolean contains(BigInteger address, boolean isIpv4) {
+            return (!isIpv4 || hostBits <= Integer.SIZE)
+                    && address.shiftRight(hostBits).equals(network);
+        }
+    }
 
     private final List<Range> ranges;
 
@@ -55,8 +63,8 @@ public final class AddressRanges {
             return false;
         }
         BigInteger address = number(socket.getAddress().getAddress());
-        return ranges.stream()
-                .anyMatch(range -> address.shiftRight(range.hostBits()).equals(range.network()));
+        boolean isIpv4 = socket.getAddress() instanceof Inet4Address;
+        return ranges.stream().anyMatch(range -> range.contains(address, isIpv4));
     }
 
     /** An empty list allows every client. */

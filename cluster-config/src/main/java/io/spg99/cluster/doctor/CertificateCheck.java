@@ -5,6 +5,7 @@ import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.RoleIdentities;
 import io.spg99.cluster.pki.CaFiles;
 import io.spg99.cluster.pki.IssuedIdentities;
+import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.storage.tls.IdentityKeys;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -34,6 +36,24 @@ record CertificateCheck(Target target, Clock clock) implements Check {
 
     @Override
     public List<Finding> run() throws IOException {
+        List<Finding> findings = new ArrayList<>(ofPlatform());
+        if (target.has(Role.GATEWAY) || target.has(Role.CONTROL)) {
+            OperatorCertificate.of(target.settings()).map(this::ofOperator).ifPresent(findings::add);
+        }
+        return findings;
+    }
+
+    /** Clients refuse a chain from the moment at which any of its certificates ends. */
+    private Finding ofOperator(OperatorCertificate own) {
+        X509Certificate firstToEnd = Stream.of(own.refresh().getCertificateChain())
+                .map(X509Certificate.class::cast)
+                .min(Comparator.comparing(X509Certificate::getNotAfter))
+                .orElseThrow();
+        return validity(
+                "the certificate of spg99.tls", firstToEnd, "replace its files; the node loads them without a restart");
+    }
+
+    private List<Finding> ofPlatform() throws IOException {
         Path pki = target.data().resolve("pki");
         if (!PlatformPki.isIn(pki)) {
             return List.of(

@@ -190,6 +190,24 @@ class DoctorTest {
     }
 
     @Test
+    void givenTheOperatorsCertificate_whenItHasExpired_thenItIsAProblem(@TempDir Path other) throws IOException {
+        Clock clock = Clock.systemUTC();
+        PlatformPki.open(other, clock).gatewayServer(List.of("db1"));
+        var files = PlatformPki.files(other, PlatformPki.GATEWAY_SERVER);
+        Target target = node(
+                "control, gateway",
+                "address.advertise = db1, tls.certificate = \"%s\", tls.key = \"%s\""
+                        .formatted(files.certificate(), files.key()));
+
+        assertFalse(Finding.anyProblem(new CertificateCheck(target, clock).run()));
+        assertFinds(
+                new CertificateCheck(target, Clock.offset(clock, Duration.ofDays(740))).run(),
+                Status.PROBLEM,
+                "the certificate of spg99.tls expired",
+                "replace its files");
+    }
+
+    @Test
     void givenACheckThatHangs_whenItsTimeIsOver_thenItIsAProblem() {
         Check hanging = new Check() {
             @Override

@@ -64,10 +64,15 @@ public final class PlatformKeyRows {
 
     /**
      * Makes the new master key the one that seals, and seals every stored secret with it. Repeating it is harmless.
-     * Fails with {@link CatalogConflict} if the catalog has a third key.
+     * Fails with {@link CatalogConflict} if the catalog has a third key, and with {@link CatalogUnavailable} if a
+     * transaction that seals does not end in time.
      */
     public CompletionStage<Done> replaceMasterKey(String old, String next) {
         return sql.transaction(connection -> {
+                    try (Statement settings = connection.createStatement()) {
+                        // A frozen node keeps its shared lock, and all other sealing queues behind this request.
+                        settings.execute("SET LOCAL lock_timeout = '3s'");
+                    }
                     lock(connection, "pg_advisory_xact_lock");
                     if (!List.of(old, next)
                             .contains(read(connection, MASTER_KEY).orElse(old))) {

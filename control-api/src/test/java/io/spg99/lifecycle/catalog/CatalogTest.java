@@ -501,6 +501,31 @@ class CatalogTest {
     }
 
     @Test
+    void givenANodeThatFrozeWhileSealing_thenARotationGivesUpAndCanBeRepeated() throws SQLException {
+        byte[] next = RANDOM.generateSeed(MasterKey.BYTES);
+        PlatformKeyRows rows = catalog.platformKeys();
+        rows.masterKey().hold(List.of(key, next));
+        try (Connection frozen = DriverManager.getConnection(url, "postgres", "")) {
+            frozen.setAutoCommit(false);
+            Optional<String> before = PlatformKeyRows.lockMasterKey(frozen);
+
+            Throwable refusal = failure(rows.replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next)));
+            assertInstanceOf(CatalogUnavailable.class, refusal);
+            assertEquals(
+                    "55P03",
+                    assertInstanceOf(SQLException.class, refusal.getCause()).getSQLState());
+            assertEquals(before, get(rows.fingerprints()).masterKey());
+            get(catalog.tenants().create("demo"));
+            frozen.rollback();
+        }
+
+        get(rows.replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next)));
+        assertEquals(
+                Optional.of(MasterKey.fingerprint(next)),
+                get(rows.fingerprints()).masterKey());
+    }
+
+    @Test
     void givenALaterRotation_thenALateRequestOfTheEarlierOneSealsNothing() {
         NewTenant made = get(catalog.tenants().create("demo"));
         byte[] second = RANDOM.generateSeed(MasterKey.BYTES);

@@ -33,17 +33,21 @@ public final class DurableFiles {
                 Objects.requireNonNull(to.toAbsolutePath().getParent()));
     }
 
-    /** Makes a directory, and its parents, that its owner alone may enter (mode 0700). */
+    /** Durably makes a directory that its owner alone may enter (mode 0700), and its missing parents. */
     public static void createPrivateDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
         }
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
-            Files.createDirectories(parent);
+            io.spg99.storage.file.DurableFiles.createDirectories(parent);
         }
         Files.createDirectory(
                 directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        if (parent != null) {
+            // Otherwise a power loss can take the directory away, with the keys that were synced into it.
+            io.spg99.storage.file.DurableFiles.syncDirectory(parent);
+        }
     }
 
     private static void write(Path file, byte[] content, String mode) throws IOException {

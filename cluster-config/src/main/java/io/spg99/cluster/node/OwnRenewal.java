@@ -2,6 +2,8 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.PlatformPki;
 import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContext;
@@ -19,15 +21,16 @@ final class OwnRenewal {
                 .scheduleWithFixedDelay(
                         CertificateRenewal.LOOK_EVERY,
                         CertificateRenewal.LOOK_EVERY,
-                        () -> renew(node.settings(), authority),
+                        () -> renew(authority, node.settings()::externalHosts),
                         ExecutionContext.fromExecutor(node.resources().blocking()));
     }
 
-    private static void renew(NodeSettings settings, PlatformPki authority) {
+    /** Throws nothing, because an exception would end the schedule. */
+    static void renew(PlatformPki authority, Supplier<List<String>> hosts) {
         try {
             // All roles, because the API also shows a Gateway's certificate.
-            authority.renewDue(RoleIdentities.names(Role.OF_NODES), settings.externalHosts());
-        } catch (IOException e) {
+            authority.renewDue(RoleIdentities.names(Role.OF_NODES), hosts.get());
+        } catch (IOException | RuntimeException e) {
             LOG.warn("certificates were not renewed, trying again in {}", CertificateRenewal.LOOK_EVERY, e);
         }
     }

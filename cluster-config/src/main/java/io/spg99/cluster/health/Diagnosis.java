@@ -227,6 +227,8 @@ final class Diagnosis {
                     case UNWRITABLE, UNREADABLE -> "failing";
                 },
                 report.disks().stream()
+                        // A failed disk has no size to show. It is among the faults.
+                        .filter(disk -> disk.totalBytes() > 0)
                         .map(disk -> new DiskFigures(disk.name(), disk.totalBytes(), disk.freeBytes()))
                         .toList(),
                 report.certificates());

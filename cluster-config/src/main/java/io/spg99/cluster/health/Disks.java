@@ -2,8 +2,11 @@ package io.spg99.cluster.health;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,12 +33,7 @@ public record Disks(Path data, Path postgres) {
         List<Mount> mounts = new ArrayList<>();
         Set<Object> devices = new HashSet<>();
         for (String part : PARTS) {
-            Path directory = existing(
-                    switch (part) {
-                        case DATA -> data;
-                        case POSTGRES -> postgres;
-                        default -> data.resolve(part);
-                    });
+            Path directory = existing(directory(part));
             if (device(directory).filter(devices::add).isPresent()) {
                 mounts.add(new Mount(part, directory));
             }
@@ -43,10 +41,47 @@ public record Disks(Path data, Path postgres) {
         return mounts;
     }
 
-    /** Leaves out a file system that reports no size, as some network file systems do. */
+    private Path directory(String part) {
+        return switch (part) {
+            case DATA -> data;
+            case POSTGRES -> postgres;
+            default -> data.resolve(part);
+        };
+    }
+
+    /** A part whose disk has failed has no size and cannot be written. */
     List<NodeReport.Disk> measure() {
+        List<String> failed =
+                PARTS.stream().filter(part -> hasFailed(directory(part))).toList();
+        List<NodeReport.Disk> disks = new ArrayList<>(measureWorking(failed));
+        for (String part : failed) {
+            Path directory = directory(part);
+            // A failed data directory is one fault, not one for each part in it.
+            if (part.equals(DATA) || !failed.contains(DATA) || !directory.startsWith(data)) {
+                boolean hasPostgres = failed.contains(POSTGRES) && postgres.startsWith(directory);
+                disks.add(new NodeReport.Disk(part, 0, 0, false, hasPostgres));
+            }
+        }
+        return List.copyOf(disks);
+    }
+
+    /** A directory that is missing or closed to this user may belong to a role that the node does not have. */
+    private static boolean hasFailed(Path directory) {
+        try {
+            Files.readAttributes(directory, BasicFileAttributes.class);
+            return false;
+        } catch (NoSuchFileException | AccessDeniedException e) {
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    /** Leaves out a file system that reports no size, as some network file systems do. */
+    private List<NodeReport.Disk> measureWorking(List<String> failed) {
         Optional<Object> ofPostgres = device(existing(postgres));
         return mounts().stream()
+                .filter(mount -> !failed.contains(mount.name()))
                 .map(mount -> {
                     File directory = mount.directory().toFile();
                     return new NodeReport.Disk(

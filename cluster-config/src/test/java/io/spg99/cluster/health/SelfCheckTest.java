@@ -71,6 +71,26 @@ class SelfCheckTest {
         assertFalse(isUnfit(disk(400, 15)));
     }
 
+    private static List<Disk> unwritable(Path data) {
+        return new Disks(data, data.resolve("postgres"))
+                .measure().stream().filter(disk -> !disk.isWritable()).toList();
+    }
+
+    /** A link to itself makes {@code stat} fail, as a dead disk does. */
+    private static Path failing(Path directory) throws IOException {
+        return Files.createSymbolicLink(directory, directory);
+    }
+
+    @Test
+    void aDirectoryWhoseStatFailsIsOneUnwritableDisk_andAMissingOneIsNone() throws IOException {
+        assertEquals(List.of(), unwritable(data));
+
+        failing(data.resolve("safekeepers"));
+        assertEquals(List.of(new Disk("safekeepers", 0, 0, false, false)), unwritable(data));
+
+        assertEquals(List.of(new Disk("data", 0, 0, false, true)), unwritable(failing(data.resolve("other"))));
+    }
+
     /** Returns the judgement after control nodes have said, from one second to another, that others use the bucket. */
     private boolean isUnfitAfter(int from, int to, Storage storage, boolean hasWorked) {
         for (int second = from; second <= to; second += 2) {

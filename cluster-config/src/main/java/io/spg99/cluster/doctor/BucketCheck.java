@@ -22,8 +22,11 @@ import java.util.stream.Stream;
  */
 record BucketCheck(Target target, boolean writes, Clock clock) implements Check {
 
-    /** For each of at most five calls. */
+    /** For each call. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    /** The check makes at most five calls. */
+    static final Duration LONGEST = LIMIT.multipliedBy(5);
 
     @Override
     public String name() {

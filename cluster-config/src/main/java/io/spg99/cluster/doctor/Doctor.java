@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 public final class Doctor {
 
     /** Longer than the waits inside any check. A dead disk or name server reaches it. */
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration LIMIT = BucketCheck.LONGEST.plusSeconds(10);
 
     private Doctor() {}
 

@@ -80,7 +80,11 @@ final class Revocations {
                 .toList();
         FollowedFiles<List<X509Certificate>> own = new FollowedFiles<>(paths, replacing -> read(paths));
         CertificateRegistry.Ports ports = new CertificateRegistry.Ports(
-                () -> Blocking.run(blocking, own::get),
+                () -> Blocking.run(blocking, () -> {
+                    // The registry asks every second, but it writes only after a change.
+                    file.restoreRevoked();
+                    return own.get();
+                }),
                 records -> Blocking.run(blocking, () -> {
                     file.write(records);
                     return records;
@@ -133,7 +137,10 @@ final class Revocations {
             if (!done.stored()) {
                 return Result.NOT_STORED;
             }
-            return done.before().hasValid(node) ? Result.REVOKED : Result.NONE_KNOWN;
+            // Revoked ones count too, because a removal is repeated if it fails after this step.
+            boolean known = done.before().certificates().values().stream()
+                    .anyMatch(held -> held.node().equals(node));
+            return known ? Result.REVOKED : Result.NONE_KNOWN;
         });
     }
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,13 @@ public final class CertificateRecordsFile {
     private final Path records;
     private final Path revoked;
 
+    private final ReentrantLock listing = new ReentrantLock();
+
+    /** What the list of revoked serial numbers must contain. Guarded by {@link #listing}, as is the next field. */
+    private final Set<BigInteger> known = new HashSet<>();
+
+    private boolean warned;
+
     /** @param directory {@code pki} */
     public CertificateRecordsFile(Path directory) {
         records = directory.resolve("certificates.json");
@@ -69,11 +77,40 @@ public final class CertificateRecordsFile {
 
     /** Only adds to the revoked serial numbers, so that lost records cannot make a certificate valid again. */
     public void write(CertificateRecords current) throws IOException {
-        Set<BigInteger> serials = new HashSet<>(RevokedSerials.read(revoked).serials());
-        if (serials.addAll(current.revoked().serials())) {
-            DurableFiles.write(revoked, new RevokedSerials(serials).text().getBytes(StandardCharsets.US_ASCII));
+        listing.lock();
+        try {
+            known.addAll(current.revoked().serials());
+            completeRevoked();
+        } finally {
+            listing.unlock();
         }
         DurableFiles.write(
                 records, JSON.writeValueAsBytes(new Content(FORMAT, current.certificates(), current.removals())));
+    }
+
+    /** Puts back the revoked serial numbers if their file was deleted or shortened. Only logs a failure. */
+    public void restoreRevoked() {
+        listing.lock();
+        try {
+            if (!known.isEmpty()) {
+                completeRevoked();
+            }
+            warned = false;
+        } catch (IOException e) {
+            if (!warned) {
+                LOG.warn("cannot restore {}, will retry: {}", revoked, e.toString());
+            }
+            warned = true;
+        } finally {
+            listing.unlock();
+        }
+    }
+
+    private void completeRevoked() throws IOException {
+        Set<BigInteger> listed = RevokedSerials.read(revoked).serials();
+        known.addAll(listed);
+        if (!listed.containsAll(known)) {
+            DurableFiles.write(revoked, new RevokedSerials(known).text().getBytes(StandardCharsets.US_ASCII));
+        }
     }
 }

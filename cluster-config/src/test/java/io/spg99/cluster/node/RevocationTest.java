@@ -190,6 +190,16 @@ class RevocationTest {
         control.revocations().revoke("db2");
         await("a running node learns of it", () -> refuses("db3", "db2"));
         assertFalse(refuses("db1", "db3"));
+
+        assertEquals(
+                Revocations.Result.REVOKED,
+                control.revocations().revoke("db2").toCompletableFuture().join());
+        assertEquals(
+                Revocations.Result.NONE_KNOWN,
+                control.revocations().revoke("db9").toCompletableFuture().join());
+
+        Files.delete(directory.resolve("db1/revoked"));
+        await("a deleted list is restored", () -> refuses("db1", "db2"));
     }
 
     private static ClusterNodes.Outcome remove(Running control, String name) {

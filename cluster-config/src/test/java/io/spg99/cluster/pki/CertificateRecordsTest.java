@@ -182,6 +182,24 @@ class CertificateRecordsTest {
     }
 
     @Test
+    void aDeletedOrEmptiedListOfSerialsIsRestored(@TempDir Path pki) throws IOException {
+        Path revoked = pki.resolve("revoked");
+        CertificateRecordsFile file = new CertificateRecordsFile(pki);
+        file.restoreRevoked();
+        assertFalse(Files.exists(revoked));
+        file.write(EMPTY.joined("db1", of(0), T).removed("db1", T));
+        String list = CERTIFICATES.getFirst().getSerialNumber() + "\n";
+
+        Files.delete(revoked);
+        file.restoreRevoked();
+        assertEquals(list, Files.readString(revoked));
+
+        Files.writeString(revoked, "");
+        file.restoreRevoked();
+        assertEquals(list, Files.readString(revoked));
+    }
+
+    @Test
     void aListOfSerialsIsReadAsWritten_andRefusedIfDamaged(@TempDir Path pki) throws IOException {
         Random random = Seed.random();
         for (int size = 0; size < 20; size++) {

@@ -360,19 +360,18 @@ public final class Node {
     public void stop(Deadline deadline) {
         Deadline clientsGone = deadline.atMost(CLIENTS_STOP_LIMIT);
         CompletionStage<?> sessions = gateway.stop();
-        closeApi(clientsGone);
+        control.closeApi().ifPresent(closing -> awaitStop("HTTP API", closing, clientsGone));
         awaitStop("gateway", sessions, clientsGone);
         stopActorsAndResources(deadline);
     }
 
     /** Stops a node that the cluster has removed. The Gateway's clients wait for the next node of this process. */
     public void stopAllButGateway(Deadline deadline) {
-        closeApi(deadline.atMost(CLIENTS_STOP_LIMIT));
+        // The removal has begun to shut the actors down, so the API's listener may have ended already.
+        control.closeApi()
+                .map(closing -> closing.exceptionally(listenerEnded -> null))
+                .ifPresent(closing -> awaitStop("HTTP API", closing, deadline.atMost(CLIENTS_STOP_LIMIT)));
         stopActorsAndResources(deadline);
-    }
-
-    private void closeApi(Deadline deadline) {
-        control.closeApi().ifPresent(closing -> awaitStop("HTTP API", closing, deadline));
     }
 
     private void stopActorsAndResources(Deadline deadline) {

@@ -7,6 +7,7 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Tracks whether clients want a database's writer, and passes the Gateways' lease commands on to the pools. */
 final class ClientDemand {
@@ -28,6 +29,9 @@ final class ClientDemand {
 
     /** A writer was lost, and its clients are entitled to another. */
     private boolean interrupted;
+
+    /** The generation that was serving when the previous actor was lost. Its clients are not known yet. */
+    private OptionalInt lostWithActor = OptionalInt.empty();
 
     ClientDemand(
             DatabaseContext actor,
@@ -91,9 +95,24 @@ final class ClientDemand {
             if (database.lifecycle() == Lifecycle.READY) {
                 maintenance.interrupt();
             }
+            replaceLostWriter(database, renew.generation());
         }
         pools.spawnIfAbsent(database);
         pools.tell(new PoolsCommand.FromGateway(renew));
+    }
+
+    /** The next writer starts while the lost one's clients still get their errors and log in again. */
+    private void replaceLostWriter(Existing database, int leased) {
+        if (lostWithActor.equals(OptionalInt.of(leased)) && database.generation() == leased) {
+            lostWithActor = OptionalInt.empty();
+            if (whyMayNotWake(database).isEmpty()) {
+                actor.tellSelf(Database.Wake.INSTANCE);
+            }
+        }
+    }
+
+    void markLostWithActor(int generation) {
+        lostWithActor = OptionalInt.of(generation);
     }
 
     Optional<Instant> lastUsed() {

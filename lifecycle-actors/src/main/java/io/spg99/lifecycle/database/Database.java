@@ -575,6 +575,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             return perform(database, failover.resolve(database, handoff.onAdopted(database)))
                     .thenUnstashAll();
         }
+        if (database.lifecycle() == Lifecycle.READY) {
+            demand.markLostWithActor(database.generation());
+        }
         return switch (database.lifecycle()) {
             case CREATING -> {
                 creation.resume(database);

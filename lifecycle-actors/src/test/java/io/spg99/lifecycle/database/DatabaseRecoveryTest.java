@@ -115,6 +115,43 @@ class DatabaseRecoveryTest {
     }
 
     @Test
+    void givenAWriterLostWithItsActor_whenAGatewayReportsItsBusyClients_thenTheNextOneStartsBeforeTheyAsk() {
+        World world = World.after(KIT, CREATED, BASE, TIMELINE, STARTING, READY);
+        renew(world, 2, 1);
+        world.boot(3);
+    }
+
+    @Test
+    void givenAWriterLostWithItsActor_whenItsClientsWereIdle_thenTheDatabaseSleeps() {
+        World world = World.after(KIT, CREATED, BASE, TIMELINE, STARTING, READY);
+        renew(world, 2, 2);
+        assertStaysAsleep(world);
+    }
+
+    @Test
+    void givenAWriterThatWasStopping_whenALateRenewalArrives_thenTheDatabaseSleeps() {
+        World world = World.after(KIT, CREATED, BASE, TIMELINE, STARTING, READY, STOPPING);
+        renew(world, 2, 0);
+        assertStaysAsleep(world);
+    }
+
+    private static void renew(World world, int connections, int idle) {
+        world.database.tell(new Database.FromGateway(
+                new LeaseCommand.Renew("gw1", 2, connections, 0, idle, world.gateway.getRef())));
+        world.expectPools(PoolsCommand.FromGateway.class);
+    }
+
+    private static void assertStaysAsleep(World world) {
+        // A wake is in the mailbox before its renewal is passed on, and is persisted before the next command runs.
+        renew(world, 0, 0);
+        assertEquals(
+                List.of(),
+                world.written().stream()
+                        .filter(event -> event instanceof GenerationStarting starting && starting.generation() > 2)
+                        .toList());
+    }
+
+    @Test
     void givenStopping_whenRecovered_thenStopped() {
         lostThenWoken(World.after(KIT, CREATED, BASE, TIMELINE, STARTING, READY, STOPPING));
     }

@@ -40,7 +40,6 @@ export class HistoryPage {
     /** What the database looked like when the history was last requested, and when that was. */
     this.loaded = { stamp: '', time: 0 };
     /** When the database was last loaded. The bucket's lag is measured up to then. */
-    this.seenAt = 0;
     /** Undefined if the field's text cannot be read. `2h ago` is resolved as it is typed, so what is shown is what is sent. */
     this.chosen = parseMoment(query.get('at') ?? '', serverTime());
     this.typed = this.chosen ? fieldText(this.chosen) : (query.get('at') ?? '');
@@ -70,7 +69,6 @@ export class HistoryPage {
 
   refresh() {
     const database = this.host.database;
-    this.seenAt = serverTime();
     const stamp = [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.state === 'creating'].join();
     if (database && (this.problem || stamp !== this.loaded.stamp || Date.now() - this.loaded.time > REFRESH_MS)) {
       this.load(stamp);
@@ -155,7 +153,7 @@ export class HistoryPage {
       return problem ? failedView(problem, () => this.refresh()) : loadingView();
     }
     return html`${problem ? html`<p class="problem" role="alert">${why(problem)}</p>` : nothing}
-      ${figuresView(database, history, this.seenAt)} ${this.chooserView(database, history)}
+      ${figuresView(database, history)} ${this.chooserView(database, history)}
       <div class="columns">
         <div>${this.commitsView(history)}</div>
         <div>${this.restoresView(database, history)} ${this.tree.view(database)}</div>
@@ -294,20 +292,20 @@ function timeView(time) {
   return html`<time datetime=${time} title=${momentAt(Date.parse(time)).at}>${moment(time)}, ${ago(time)}</time>`;
 }
 
-/** @param {Database} database @param {number} seenAt */
-function bucketView({ wal_lsn, archived_lsn, archived_at }, seenAt) {
+/** @param {Database} database */
+function bucketView({ wal_lsn, archived_lsn, archive_lag_seconds }) {
   if (!wal_lsn || (archived_lsn && lsnDistance(archived_lsn, wal_lsn) <= 0)) {
     return t('bucket_current');
   }
-  if (!archived_lsn || !archived_at) {
+  if (!archived_lsn) {
     return t('bucket_unknown');
   }
-  const seconds = count(Math.max(1, Math.round((seenAt - Date.parse(archived_at)) / 1000)));
+  const seconds = count(Math.max(1, archive_lag_seconds));
   return html`${t('bucket_behind', { seconds })} <small>${size(lsnDistance(archived_lsn, wal_lsn))} WAL</small>`;
 }
 
-/** @param {Database} database @param {History} history @param {number} seenAt */
-function figuresView(database, { earliest }, seenAt) {
+/** @param {Database} database @param {History} history */
+function figuresView(database, { earliest }) {
   const { storage_bytes: stored, history_bytes: past, history_retention: retention, last_error } = database;
   return html`<section class="card">
     <dl class="figures kept">
@@ -316,7 +314,7 @@ function figuresView(database, { earliest }, seenAt) {
         <dt>${t('history_retention')}</dt>
         <dd>${retentionText(retention)} ${may('can_scale') ? html`<small><a href=${addressOf(database)}>${t('change_in_settings')}</a></small>` : nothing}</dd>
       </div>
-      <div><dt>${t('bucket')}</dt><dd>${bucketView(database, seenAt)}</dd></div>
+      <div><dt>${t('bucket')}</dt><dd>${bucketView(database)}</dd></div>
       <div><dt>${t('live_bytes')}</dt><dd>${size(stored === null ? null : Math.max(0, stored - (past ?? 0)))}</dd></div>
       <div><dt>${t('history_bytes')}</dt><dd>${size(past)}</dd></div>
     </dl>

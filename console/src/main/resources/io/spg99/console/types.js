@@ -36,8 +36,8 @@
  * @property {string | null} branched_lsn
  * @property {string} history_retention
  * @property {string | null} expires_at
- * @property {string | null} archived_at
  * @property {string | null} archived_lsn
+ * @property {number} archive_lag_seconds
  * @property {number | null} history_bytes the part of storage_bytes that only the history needs
  * @property {boolean} restoring
  */

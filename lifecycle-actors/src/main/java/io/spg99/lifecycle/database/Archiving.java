@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
@@ -44,14 +45,25 @@ final class Archiving {
 
     private static final int MOST_CALLERS = 1000;
 
+    /** Callers are numbered from 1. */
+    private static final long NO_CALLER = 0;
+
     /**
      * WAL that is to be archived.
      *
-     * @param at it has every commit that was acknowledged before this time
+     * @param seenAt when the actor learned of this position
+     * @param completeAt it has every commit that was acknowledged before this time. It is empty for a position that
+     *     the quorum reported by itself, because the writer may have acknowledged later commits by then.
      * @param callers the number of the last caller for which it is enough
      * @param promised if not 0, the generation whose promises prove that {@code generation} has no further WAL
      */
-    record Upload(TimelineBase base, QuorumEvent.Advanced wal, Instant at, long callers, int promised) {}
+    record Upload(
+            TimelineBase base,
+            QuorumEvent.Advanced wal,
+            Instant seenAt,
+            Optional<Instant> completeAt,
+            long callers,
+            int promised) {}
 
     /** @param then gets true if the archive has caught up, and false at the deadline */
     private record Caller(long number, Instant deadline, boolean needsProof, BiConsumer<Existing, Boolean> then) {}
@@ -122,7 +134,7 @@ final class Archiving {
 
     void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
         if (actor.services().history().isPresent() && advanced.end().isAfter(newestEnd(database))) {
-            offer(new Upload(database.made().timeline(), advanced, actor.now(), 0, 0));
+            offer(new Upload(database.made().timeline(), advanced, actor.now(), Optional.empty(), NO_CALLER, 0));
             if (running.isEmpty() && !actor.timers().isActive(Timer.ARCHIVE)) {
                 actor.timers().start(Timer.ARCHIVE, INTERVAL);
             }
@@ -141,12 +153,15 @@ final class Archiving {
                 .orElseGet(() -> Window.archivedEnd(database, storage.known(database)));
     }
 
-    /** A later position is enough for the callers of an earlier one. */
+    /** A later position is enough for the callers of an earlier one, and has all of its commits. */
     private void offer(Upload upload) {
         Upload other = next.orElse(upload);
         Upload later = other.wal().end().isAfter(upload.wal().end()) ? other : upload;
-        next = Optional.of(new Upload(
-                later.base(), later.wal(), later.at(), Math.max(upload.callers(), other.callers()), later.promised()));
+        Optional<Instant> completeAt = Stream.concat(upload.completeAt().stream(), other.completeAt().stream())
+                .max(Comparator.naturalOrder());
+        long lastCovered = Math.max(upload.callers(), other.callers());
+        next = Optional.of(
+                new Upload(later.base(), later.wal(), later.seenAt(), completeAt, lastCovered, later.promised()));
     }
 
     /**
@@ -207,7 +222,8 @@ final class Archiving {
         if (database.isAsleep()) {
             findEnd(database, urgent || !callers.isEmpty());
         } else if (confirmedCallers < lastCaller && !callers.isEmpty()) {
-            confirm(database);
+            confirmedCallers = lastCaller;
+            confirm(database, lastCaller);
         }
         return Step.NOTHING;
     }
@@ -246,10 +262,17 @@ final class Archiving {
 
     // ---- a running writer ---------------------------------------------------------------------------------------
 
-    private void confirm(Existing database) {
-        long asked = lastCaller;
+    /** Handles {@link Timer#ARCHIVE}. Only a confirmed position tells up to what time the archive is complete. */
+    void onUploadDue(Existing database) {
+        if (next.isPresent() && database.lifecycle() == Lifecycle.READY) {
+            confirm(database, NO_CALLER);
+        } else {
+            upload();
+        }
+    }
+
+    private void confirm(Existing database, long asked) {
         Instant at = actor.now();
-        confirmedCallers = asked;
         actor.pipe(
                 () -> quorum.confirm(database.generation()), outcome -> new HistoryEvent.Confirmed(asked, at, outcome));
     }
@@ -262,7 +285,10 @@ final class Archiving {
         if (wal.filter(known -> known.generation() >= database.timelines().firstGeneration())
                 .isPresent()) {
             storage.onWalEnd(wal.get().end());
-            offer(new Upload(database.made().timeline(), wal.get(), confirmed.at(), confirmed.callers(), 0));
+            Instant at = confirmed.at();
+            offer(new Upload(database.made().timeline(), wal.get(), at, Optional.of(at), confirmed.callers(), 0));
+            upload();
+        } else if (confirmed.callers() == NO_CALLER) {
             upload();
         } else if (database.isAsleep()) {
             confirmedCallers = 0;
@@ -319,14 +345,15 @@ final class Archiving {
         QuorumEvent.Advanced wal = new QuorumEvent.Advanced(
                 database.generation(), promises.history(), promises.end(), promises.sources(), true);
         storage.onEndFound(database, wal);
-        offer(new Upload(database.made().timeline(), wal, actor.now(), 0, promises.generation()));
+        Instant now = actor.now();
+        offer(new Upload(database.made().timeline(), wal, now, Optional.of(now), NO_CALLER, promises.generation()));
         upload();
     }
 
     // ---- uploads ------------------------------------------------------------------------------------------------
 
     /** Starts the next upload, unless one is running. */
-    void upload() {
+    private void upload() {
         if (running.isPresent() || next.isEmpty()) {
             return;
         }
@@ -360,10 +387,12 @@ final class Archiving {
         failures = 0;
         lastFailure = Optional.empty();
         boolean last = upload.promised() > 0;
+        Instant completeAt = upload.completeAt().orElseGet(() -> Window.archivedAt(database, storage.known(database)));
         storage.onArchived(
                 database,
                 new Measures.Archive(
-                        upload.wal().end(), upload.at(), last ? upload.wal().generation() : 0, upload.promised()));
+                        upload.wal().end(), completeAt, last ? upload.wal().generation() : 0, upload.promised()),
+                upload.seenAt());
         answer(database, caller -> caller.number() <= upload.callers(), true);
         if (finishing) {
             uploadOrLeave(database);

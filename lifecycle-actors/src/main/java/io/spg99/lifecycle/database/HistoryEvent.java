@@ -18,7 +18,7 @@ sealed interface HistoryEvent {
         INSTANCE
     }
 
-    /** @param callers the number of the last caller that waited when the quorum was asked */
+    /** @param callers the number of the last caller that waited when the quorum was asked; 0 for a regular upload */
     record Confirmed(long callers, Instant at, Outcome<Optional<QuorumEvent.Advanced>> outcome)
             implements HistoryEvent {}
 

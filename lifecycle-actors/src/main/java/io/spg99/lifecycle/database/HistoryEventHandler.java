@@ -78,7 +78,7 @@ final class HistoryEventHandler {
             return Step.NOTHING;
         }
         return switch (timer) {
-            case ARCHIVE -> Step.act(archiving::upload);
+            case ARCHIVE -> Step.act(() -> archiving.onUploadDue(database));
             case FIND_END ->
                 Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
             case RESTORE_DEADLINE -> restoration.onDeadline(database);

@@ -56,7 +56,7 @@ final class HistoryQuestions {
     /** Such a moment can be restored even while the Safekeepers are away. */
     private boolean isArchived(Existing database, Moment moment) {
         Measures known = storage.known(database);
-        Instant archivedAt = known.archive().map(Measures.Archive::at).orElse(database.timelineSince());
+        Instant archivedAt = Window.archivedAt(database, known);
         return moment.lsn()
                         .filter(lsn -> !lsn.isAfter(Window.archivedEnd(database, known)))
                         .isPresent()
@@ -97,8 +97,7 @@ final class HistoryQuestions {
 
     private void show(Existing database, Database.ShowHistory show, boolean caughtUp, Instant asked) {
         Measures known = storage.known(database);
-        Instant latest =
-                caughtUp ? asked : known.archive().map(Measures.Archive::at).orElse(database.timelineSince());
+        Instant latest = caughtUp ? asked : Window.archivedAt(database, known);
         Window window = Window.of(database, known, asked, latest);
         CompletionStage<Void> unused = new HistoryListing(
                         actor.histories(), database, window, show.before(), show.limit())

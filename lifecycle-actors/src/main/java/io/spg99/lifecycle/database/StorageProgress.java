@@ -76,12 +76,13 @@ final class StorageProgress {
         }
     }
 
-    void onArchived(Existing database, Measures.Archive archive) {
+    /** @param seenAt when the end of the archive was the end of the WAL, as far as the actor knew */
+    void onArchived(Existing database, Measures.Archive archive, Instant seenAt) {
         if (!archive.end().isBefore(Window.archivedEnd(database, known(database)))) {
             measures = measures.with(archive);
         }
         unarchivedSince =
-                measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> archive.at());
+                measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> seenAt);
     }
 
     void onTrimmed(Existing database, Measures.Trim trim, long liveBytes) {

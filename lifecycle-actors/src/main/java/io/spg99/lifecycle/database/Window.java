@@ -70,6 +70,11 @@ record Window(List<Span> spans, Instant earliest, Instant latest) {
                 .orElse(database.made().timeline().end());
     }
 
+    /** Returns the time before which every acknowledged commit is in object storage. */
+    static Instant archivedAt(Existing database, Measures known) {
+        return known.archive().map(Measures.Archive::at).orElse(database.timelineSince());
+    }
+
     Lsn earliestLsn() {
         return spans.getFirst().first();
     }

@@ -20,11 +20,13 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
@@ -78,16 +80,8 @@ class DatabaseHistoryTest {
                 new GenerationReady(2, Samples.WRITER, 1, Optional.empty(), at));
     }
 
-    private static <T extends QuorumCommand> T next(World world, Class<T> kind) {
-        QuorumCommand command = world.quorum.receiveMessage();
-        while (!kind.isInstance(command)) {
-            command = world.quorum.receiveMessage();
-        }
-        return kind.cast(command);
-    }
-
     private static void promise(World world, int generation) {
-        QuorumCommand.Prepare prepare = next(world, QuorumCommand.Prepare.class);
+        QuorumCommand.Prepare prepare = world.expectQuorum(QuorumCommand.Prepare.class);
         assertEquals(generation, prepare.generation());
         prepare.replyTo().tell(new QuorumReply.Prepared(generation, LINEAGE, END, List.of()));
     }
@@ -116,24 +110,65 @@ class DatabaseHistoryTest {
         return world.written().stream().anyMatch(kind::isInstance);
     }
 
-    private void timePassesUntilAnUpload(World world) {
-        Awaitility.await("an upload").until(() -> {
-            world.timePasses(Duration.ofSeconds(1));
-            return histories.hasArchive();
-        });
+    private static QuorumEvent.Advanced walAt(Lsn end) {
+        return new QuorumEvent.Advanced(2, LINEAGE, end, List.of(), false);
+    }
+
+    /** Reports a position, and returns the request with which the next regular upload begins. */
+    private static QuorumCommand.Confirm report(World world, Lsn end) {
+        world.say(walAt(end));
+        world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+        world.timePasses(Duration.ofSeconds(3));
+        return world.expectQuorum(QuorumCommand.Confirm.class);
+    }
+
+    private HistoryView archived(World world, Lsn end) {
+        archive(end);
+        return Awaitility.await("the upload's end is shown")
+                .until(
+                        () -> world.describe(0, end).history(),
+                        view -> view.archivedLsn().equals(Optional.of(end.toString())));
     }
 
     @Test
     void givenAWriter_whenAnUploadFails_thenItIsRepeatedWithTheNewestWal() {
         World world = running();
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false));
-        timePassesUntilAnUpload(world);
+        report(world, END).replyTo().tell(Optional.of(walAt(END)));
+        FakeHistories.Call<Lsn, HistoryAnswer.Archived> first = histories.nextArchive();
 
-        world.say(new QuorumEvent.Advanced(2, LINEAGE, END.plus(8), List.of(), false));
-        histories.nextArchive().answer().completeExceptionally(new IOException("no bucket"));
+        world.say(walAt(END.plus(8)));
+        world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+        first.answer().completeExceptionally(new IOException("no bucket"));
 
-        timePassesUntilAnUpload(world);
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.empty());
         archive(END.plus(8));
+    }
+
+    @Test
+    void givenCommitsAfterTheLastReport_whenTheUploadIsDue_thenTheArchiveHasThemAndTheTimeOfTheRequest() {
+        World world = running();
+        QuorumCommand.Confirm confirm = report(world, END);
+        Instant asked = world.clock.instant();
+        world.timePasses(Duration.ofMillis(200));
+
+        confirm.replyTo().tell(Optional.of(walAt(END.plus(8))));
+
+        assertEquals(Optional.of(asked), archived(world, END.plus(8)).archivedAt());
+    }
+
+    @Test
+    void givenAPositionThatIsNotConfirmed_whenItIsArchived_thenTheArchivesTimeStays() {
+        World world = running();
+        report(world, END).replyTo().tell(Optional.of(walAt(END)));
+        Optional<Instant> confirmedAt = archived(world, END).archivedAt();
+        world.timePasses(Duration.ofSeconds(1));
+
+        report(world, END.plus(8)).replyTo().tell(Optional.empty());
+
+        HistoryView view = archived(world, END.plus(8));
+        assertEquals(confirmedAt, view.archivedAt());
+        assertEquals(0, view.archiveLagSeconds());
     }
 
     /** The actor is told to leave, and its writer stops. The quorum has not reported the end of the WAL yet. */
@@ -187,7 +222,7 @@ class DatabaseHistoryTest {
 
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
 
-        next(world, QuorumCommand.Confirm.class)
+        world.expectQuorum(QuorumCommand.Confirm.class)
                 .replyTo()
                 .tell(Optional.of(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false)));
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
@@ -202,7 +237,7 @@ class DatabaseHistoryTest {
     void givenALostWriter_whenItsEndIsArchived_thenLaterActorsNeedNoSafekeeperAndSkipThePromisedNumber() {
         World world = afterACrash(0);
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
-        QuorumCommand.Prepare first = next(world, QuorumCommand.Prepare.class);
+        QuorumCommand.Prepare first = world.expectQuorum(QuorumCommand.Prepare.class);
         first.replyTo().tell(new QuorumReply.Superseded(first.generation(), 6));
         world.timePassesUntilItActs(Duration.ofMillis(100));
         promise(world, 7);
@@ -234,12 +269,12 @@ class DatabaseHistoryTest {
         assertFalse(wrote(world, TimelineReplaced.class));
         assertEquals(1, world.started.size());
         upload.answer().complete(new HistoryAnswer.Archived());
-        next(world, QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
 
         DatabaseView view = world.accepted();
         assertEquals(request.timeline().value(), view.timelineId());
         assertFalse(view.history().restoring());
-        QuorumCommand.Prepare first = next(world, QuorumCommand.Prepare.class);
+        QuorumCommand.Prepare first = world.expectQuorum(QuorumCommand.Prepare.class);
         assertEquals(4, first.generation());
         assertTrue(first.first());
         assertTrue(request.notBefore().isAfter(END));

@@ -136,8 +136,7 @@ class DatabaseRecoveryTest {
     }
 
     private static void renew(World world, int connections, int idle) {
-        world.database.tell(new Database.FromGateway(
-                new LeaseCommand.Renew("gw1", 2, connections, 0, idle, world.gateway.getRef())));
+        world.renew(connections, idle);
         world.expectPools(PoolsCommand.FromGateway.class);
     }
 

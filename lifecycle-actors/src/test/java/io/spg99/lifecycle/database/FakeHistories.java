@@ -31,10 +31,6 @@ final class FakeHistories implements TimelineHistories {
         return Optional.of(new HistoryServices(this, recovery, Optional::empty));
     }
 
-    boolean hasArchive() {
-        return !archives.isEmpty();
-    }
-
     /** Its request is the end of the WAL. */
     Call<Lsn, HistoryAnswer.Archived> nextArchive() {
         return next(archives);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -76,14 +75,14 @@ class SleepMaintenanceTest {
     @Test
     void givenMaintenance_whenAnIdleSessionBecomesActive_thenTheWorkEndsAndTheDatabaseStaysReady() {
         becomeIdle();
-        renew(1, 0);
+        world.renew(1, 0);
         assertMaintenanceEndsWithoutAStop();
     }
 
     @Test
     void givenMaintenance_whenSessionsStayIdle_thenTheDatabaseStopsAfterIt() {
         becomeIdle();
-        renew(3, 3);
+        world.renew(3, 3);
         world.say(new GenerationEvent.Maintained(2));
         world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
         world.maintenance.expectMessage(GenerationCommand.MaintainAtStop.INSTANCE);
@@ -142,11 +141,6 @@ class SleepMaintenanceTest {
         assertEquals("stopping", world.accepted().state());
         world.expectPools(PoolsCommand.WriterGone.class);
         world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
-    }
-
-    private void renew(int connections, int idle) {
-        world.database.tell(new Database.FromGateway(
-                new LeaseCommand.Renew("gw1", 2, connections, 0, idle, world.gateway.getRef())));
     }
 
     private void change(Tunables tunables) {

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.Lsn;
@@ -76,6 +77,7 @@ class StorageLagsTest {
         advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), snapshot, snapshot, 123));
         await(SNAPSHOT, 0);
         world.timePasses(Duration.ofSeconds(3));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.empty());
         histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
         await(ARCHIVE, 0);
     }

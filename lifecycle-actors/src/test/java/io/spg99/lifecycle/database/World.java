@@ -414,10 +414,25 @@ final class World {
                 .tell(PoisonPill.getInstance(), Adapter.toClassic(kit.system()).deadLetters());
     }
 
+    /** A Gateway reports its clients of generation 2. */
+    void renew(int connections, int idle) {
+        database.tell(
+                new Database.FromGateway(new LeaseCommand.Renew("gw1", 2, connections, 0, idle, gateway.getRef())));
+    }
+
     // ---- what the test expects ----------------------------------------------------------------------------------
 
     DatabaseView accepted() {
         return replies.expectMessageClass(DatabaseReply.Accepted.class).view();
+    }
+
+    /** Returns the next command of this kind to the quorum, and drops the others before it. */
+    <T extends QuorumCommand> T expectQuorum(Class<T> kind) {
+        QuorumCommand command = quorum.receiveMessage();
+        while (!kind.isInstance(command)) {
+            command = quorum.receiveMessage();
+        }
+        return kind.cast(command);
     }
 
     /** Describes the database; pools and quorum, where there are any, answer with this. */

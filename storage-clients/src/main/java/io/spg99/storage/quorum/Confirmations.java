@@ -7,6 +7,7 @@ import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,15 +23,16 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * Answers {@link QuorumCommand.Confirm}. The positions that Safekeepers report by themselves may be older than the
  * request, so it asks them again.
  *
- * <p>An acknowledged commit is on two Safekeepers, so the highest of two or more new answers includes it. That
- * position may be on one Safekeeper only. The request is answered when the quorum position has reached it.
+ * <p>An acknowledged commit is on two Safekeepers, so the second highest of three new answers includes it, and a quorum
+ * has that position already. Of two answers, only the higher one is sure to include it. That position may be on one
+ * Safekeeper only, and the request is answered when the quorum position has reached it.
  */
 final class Confirmations {
 
     /**
      * One round of answers.
      *
-     * @param wanted the highest position of the first round; empty in that round
+     * @param wanted the position that the first round has shown to include all commits; empty in that round
      */
     record Heard(
             QuorumCommand.Confirm request, int round, Optional<Lsn> wanted, List<SafekeeperReply.Position> positions)
@@ -38,10 +40,10 @@ final class Confirmations {
 
     private static final Duration ANSWER_LIMIT = Duration.ofMillis(250);
 
-    /** About the time of a Safekeeper's flush. */
-    private static final Executor NEXT_ROUND = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
+    /** About the time of a Safekeeper's flush. It doubles with each round, because a bulk load leaves one far behind. */
+    private static final long FIRST_PAUSE_MILLIS = 5;
 
-    private static final int MOST_ROUNDS = 8;
+    private static final int MOST_ROUNDS = 7;
 
     private final ActorContext<QuorumCommand> context;
     private final TimelineId timeline;
@@ -72,27 +74,35 @@ final class Confirmations {
         QuorumCommand.Confirm request = heard.request();
         // A Safekeeper that has promised a later generation has ended the following.
         Optional<QuorumEvent.Advanced> known = protocol.position(request.generation());
-        Optional<Lsn> wanted = heard.wanted().or(() -> highest(heard.positions(), request.generation()));
+        Optional<Lsn> wanted = heard.wanted().or(() -> coveringAllCommits(heard.positions(), request.generation()));
         if (known.isEmpty() || wanted.isEmpty()) {
             request.replyTo().tell(Optional.empty());
         } else if (!known.get().end().isBefore(wanted.get())) {
             request.replyTo().tell(known);
         } else if (heard.round() < MOST_ROUNDS) {
-            ask(request, heard.round() + 1, wanted, NEXT_ROUND);
+            long pause = FIRST_PAUSE_MILLIS << (heard.round() - 1);
+            ask(request, heard.round() + 1, wanted, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS));
         } else {
             request.replyTo().tell(Optional.empty());
         }
     }
 
-    /** WAL of an earlier generation is either before this generation's beginning, or no part of its history. */
-    private static Optional<Lsn> highest(List<SafekeeperReply.Position> positions, int generation) {
+    private Optional<Lsn> coveringAllCommits(List<SafekeeperReply.Position> positions, int generation) {
         if (positions.size() < SafekeeperId.QUORUM) {
             return Optional.empty();
         }
-        return Optional.of(positions.stream()
+        // WAL of an earlier generation is either before this generation's beginning, or no part of its history.
+        List<Lsn> highestFirst = positions.stream()
                 .filter(position -> position.generation() == generation)
                 .map(SafekeeperReply.Position::flushed)
-                .reduce(Lsn.ZERO, Lsn::max));
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        // A new Safekeeper may still lack a commit that the one it replaces has acknowledged.
+        boolean allAnswered = highestFirst.size() == SafekeeperId.ALL.size() && !protocol.hasReplacedSafekeeper();
+        return Optional.of(
+                allAnswered
+                        ? highestFirst.get(SafekeeperId.QUORUM - 1)
+                        : highestFirst.stream().findFirst().orElse(Lsn.ZERO));
     }
 
     private void ask(QuorumCommand.Confirm request, int round, Optional<Lsn> wanted, Executor when) {

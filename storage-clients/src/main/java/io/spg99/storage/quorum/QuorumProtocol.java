@@ -391,6 +391,11 @@ public final class QuorumProtocol {
         get.replyTo().tell(new QuorumReply.Positions(generation, quorum, Map.copyOf(flushed)));
     }
 
+    /** Returns true if a Safekeeper was replaced while the current writer was followed. */
+    boolean hasReplacedSafekeeper() {
+        return !former.isEmpty();
+    }
+
     boolean isFollowing() {
         return phase == Phase.FOLLOWING;
     }

@@ -491,13 +491,15 @@ class WalQuorumTest {
 
     /** Safekeepers that answer GetPosition with what {@code flushed} has for them at that time. */
     private void answerPositions(int promised, Map<SafekeeperId, Long> flushed) {
-        for (SafekeeperId id : SafekeeperId.ALL) {
-            reachable.put(id, kit.spawn(Behaviors.<SafekeeperCommand>receiveMessage(command -> {
-                if (command instanceof SafekeeperCommand.GetPosition get && flushed.containsKey(id)) {
-                    get.replyTo()
-                            .tell(new SafekeeperReply.Position(
-                                    id, TIMELINE, promised, 2, at(flushed.getOrDefault(id, 0L)), true, false));
-                }
+        for (SafekeeperId seat : SafekeeperId.ALL) {
+            reachable.put(seat, kit.spawn(Behaviors.<SafekeeperCommand>receiveMessage(command -> {
+                flushed.forEach((id, end) -> {
+                    if (command instanceof SafekeeperCommand.GetPosition get
+                            && id.seat().equals(seat)) {
+                        get.replyTo()
+                                .tell(new SafekeeperReply.Position(id, TIMELINE, promised, 2, at(end), true, false));
+                    }
+                });
                 return Behaviors.same();
             })));
         }
@@ -521,6 +523,27 @@ class WalQuorumTest {
 
         Awaitility.await().until(() -> confirm(2).equals(Optional.of(at(900))));
         assertEquals(Optional.empty(), confirm(3));
+    }
+
+    @Test
+    void givenOneSafekeeperFarAhead_whenAllAnswer_thenTheSecondHighestPositionIsConfirmed() {
+        followed(2);
+
+        answerPositions(2, Map.of(SK1, 9000L, SK2, 500L, SK3, 700L));
+
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> confirm(2).equals(Optional.of(at(700))));
+    }
+
+    @Test
+    void givenAReplacedSafekeeper_whenAllAnswer_thenAQuorumMustHaveTheHighestPosition() {
+        ActorRef<SafekeeperReply> replies = followed(2);
+        // The lost disk may have acknowledged 900 together with the second Safekeeper.
+        SafekeeperId successor = SK1.store(2, "9f31c07a");
+        position(successor, replies, 2, 200);
+
+        answerPositions(2, Map.of(successor, 200L, SK2, 900L, SK3, 300L));
+
+        assertEquals(Optional.empty(), confirm(2));
     }
 
     @Test

@@ -254,6 +254,7 @@ public final class Node {
             StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
+        discovery.pageservers().onCatalogOpen(catalog::refusesOlderPrograms);
         Metering metering = new Metering(catalog, gateway);
         ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));

@@ -7,6 +7,7 @@ import io.spg99.storage.safekeeper.StoreReport;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,11 +19,16 @@ final class StorageDiscovery {
     private final NodeContext node;
     private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
     private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
+    private final PageserverGate gate;
     private final StoreReports reports;
     private final CompletableFuture<Void> quorum = new CompletableFuture<>();
 
     StorageDiscovery(NodeContext node) {
         this.node = node;
+        Cluster cluster = Cluster.get(node.system());
+        this.gate = new PageserverGate(
+                pageservers,
+                pageserver -> PageserverGate.Host.in(cluster, pageserver.path().address()));
         this.reports = new StoreReports(node.resources().meters());
     }
 
@@ -43,8 +49,8 @@ final class StorageDiscovery {
         return safekeepers;
     }
 
-    ReceptionistPageservers pageservers() {
-        return pageservers;
+    PageserverGate pageservers() {
+        return gate;
     }
 
     /** Completes when two Safekeepers are reachable for the first time. */

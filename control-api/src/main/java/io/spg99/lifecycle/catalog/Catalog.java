@@ -96,6 +96,11 @@ public final class Catalog implements AutoCloseable {
         });
     }
 
+    /** Whether timelines may share layers, as recorded by a branch or by {@link #refuseOlderPrograms}. */
+    public CompletionStage<Boolean> refusesOlderPrograms() {
+        return sql.transaction(connection -> version(connection) >= Migrations.SHARED_LAYERS);
+    }
+
     private CompletionStage<Done> ensureAccount(Clock clock) {
         return sql.transaction(connection -> {
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.account"

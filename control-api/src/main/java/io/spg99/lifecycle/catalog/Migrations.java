@@ -31,7 +31,7 @@ final class Migrations {
      * that knows only version 9 would delete such layers, and that program refuses this version. It has no file,
      * because it is recorded with the first branch or restore, and not at a start.
      */
-    private static final int SHARED_LAYERS = 10;
+    static final int SHARED_LAYERS = 10;
 
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;

@@ -601,8 +601,10 @@ class CatalogTest {
         assertThrows(CompletionException.class, () -> addBranch(tenant, "app"));
         try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
             assertEquals(9, Catalog.version(connection));
+            assertFalse(get(catalog.refusesOlderPrograms()));
             addBranch(tenant, "preview");
             assertEquals(10, Catalog.version(connection));
+            assertTrue(get(catalog.refusesOlderPrograms()));
             catalog.close();
             catalog = open();
             get(catalog.refuseOlderPrograms());

@@ -4,6 +4,7 @@ import io.spg99.storage.wal.TimelineId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -42,8 +43,15 @@ public final class ReceptionistPageservers implements PageserverDirectory {
 
     @Override
     public Optional<ActorRef<PageserverCommand>> of(TimelineId timeline) {
+        return of(timeline, pageserver -> true);
+    }
+
+    /** Chooses as if only the {@code eligible} Pageservers could be reached. */
+    public Optional<ActorRef<PageserverCommand>> of(
+            TimelineId timeline, Predicate<ActorRef<PageserverCommand>> eligible) {
         // Highest hash: when a Pageserver comes or goes only its own timelines move.
         return reachable.stream()
+                .filter(server -> eligible.test(server.actor()))
                 .max(Comparator.comparingInt(server -> hash(server.name(), timeline)))
                 .map(Named::actor);
     }

@@ -1,0 +1,156 @@
+package io.spg99.cluster.node;
+
+import io.spg99.storage.pageserver.PageserverCommand;
+import io.spg99.storage.pageserver.PageserverDirectory;
+import io.spg99.storage.pageserver.ReceptionistPageservers;
+import io.spg99.storage.wal.TimelineId;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps timelines away from a Pageserver of an earlier release once they may share layers. Such a Pageserver ignores
+ * pins, but it deletes only in timelines for which it got an {@code Advance}. Thread-safe, and never blocks.
+ *
+ * <p>The catalog records that layers may be shared before the first seal begins. It is read once for each older
+ * Pageserver, when that one's node is up. All members know the node by then, so {@link HistoryGate} lets no seal begin
+ * until it has left, and the answer stays valid. A Pageserver that restarts is another actor, and is checked again.
+ *
+ * <p>Refusing every older Pageserver would be simpler, but would stop all snapshots when the compute nodes are upgraded
+ * first.
+ */
+final class PageserverGate implements PageserverDirectory {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PageserverGate.class);
+
+    /** What the cluster says about the node of a Pageserver. */
+    enum Host {
+        /** It runs a release that respects pins. */
+        CURRENT,
+        /** It runs an earlier release, and all members know that. */
+        OLDER,
+        /** It is joining or leaving, and nothing can be concluded. */
+        UNSETTLED;
+
+        static Host of(Set<String> roles, MemberStatus status) {
+            if (!roles.contains(ManifestFormats.READS_VERSION_2)) {
+                return status.equals(MemberStatus.up()) ? OLDER : UNSETTLED;
+            }
+            // An earlier release may already run at the address of a member that is about to be removed.
+            return status.equals(MemberStatus.down()) || status.equals(MemberStatus.exiting()) ? UNSETTLED : CURRENT;
+        }
+
+        static Host in(Cluster cluster, Address address) {
+            return address.hasLocalScope()
+                    ? CURRENT
+                    : StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                            .filter(member -> member.address().equals(address))
+                            .findFirst()
+                            .map(member -> of(member.getRoles(), member.status()))
+                            .orElse(UNSETTLED);
+        }
+    }
+
+    private enum Verdict {
+        ALLOWED,
+        REFUSED,
+        /** The Pageserver gets no work yet. The Database actors repeat their reports. */
+        PENDING,
+        /** The catalog did not answer, and is asked again at the next use. */
+        FAILED
+    }
+
+    private final ReceptionistPageservers listed;
+    private final Function<ActorRef<PageserverCommand>, Host> hosts;
+
+    /** Has an entry for each older Pageserver about which the catalog was asked. */
+    private final Map<ActorRef<PageserverCommand>, CompletableFuture<Verdict>> verdicts = new ConcurrentHashMap<>();
+
+    /** Empty until the catalog is open. */
+    private volatile Optional<Supplier<CompletionStage<Boolean>>> layersMayBeShared = Optional.empty();
+
+    PageserverGate(ReceptionistPageservers listed, Function<ActorRef<PageserverCommand>, Host> hosts) {
+        this.listed = listed;
+        this.hosts = hosts;
+    }
+
+    /** No older Pageserver gets work before this call. */
+    void onCatalogOpen(Supplier<CompletionStage<Boolean>> layersMayBeShared) {
+        this.layersMayBeShared = Optional.of(layersMayBeShared);
+    }
+
+    @Override
+    public Optional<ActorRef<PageserverCommand>> of(TimelineId timeline) {
+        forgetUnlisted();
+        return listed.of(timeline, pageserver -> verdict(pageserver) == Verdict.ALLOWED);
+    }
+
+    /** Includes the refused ones, because {@code Forget} only ends work. */
+    @Override
+    public List<ActorRef<PageserverCommand>> all() {
+        return listed.all();
+    }
+
+    /** Returns the reachable Pageservers that get no work until they are upgraded. */
+    List<ActorRef<PageserverCommand>> refused() {
+        forgetUnlisted();
+        return all().stream()
+                .filter(pageserver -> verdict(pageserver) == Verdict.REFUSED)
+                .toList();
+    }
+
+    private void forgetUnlisted() {
+        if (!verdicts.isEmpty()) {
+            verdicts.keySet().retainAll(all());
+        }
+    }
+
+    private Verdict verdict(ActorRef<PageserverCommand> pageserver) {
+        return switch (hosts.apply(pageserver)) {
+            case CURRENT -> Verdict.ALLOWED;
+            case UNSETTLED -> Verdict.PENDING;
+            case OLDER -> verdicts.compute(pageserver, this::keepOrAsk).getNow(Verdict.PENDING);
+        };
+    }
+
+    private CompletableFuture<Verdict> keepOrAsk(
+            ActorRef<PageserverCommand> older, @Nullable CompletableFuture<Verdict> known) {
+        if (known != null && known.getNow(Verdict.PENDING) != Verdict.FAILED) {
+            return known;
+        }
+        return layersMayBeShared
+                .map(catalog -> catalog.get()
+                        .thenApply(shared -> decide(older, shared))
+                        .exceptionally(failure -> {
+                            LOG.debug("cannot check an older Pageserver: {}", failure.toString());
+                            return Verdict.FAILED;
+                        })
+                        .toCompletableFuture())
+                .orElseGet(() -> CompletableFuture.completedFuture(Verdict.FAILED));
+    }
+
+    private static Verdict decide(ActorRef<PageserverCommand> older, boolean shared) {
+        if (!shared) {
+            return Verdict.ALLOWED;
+        }
+        LOG.warn(
+                "the Pageserver at {} gets no work, because its older version would delete data that branches and"
+                        + " restores share: upgrade that node",
+                older.path().address().hostPort());
+        return Verdict.REFUSED;
+    }
+}

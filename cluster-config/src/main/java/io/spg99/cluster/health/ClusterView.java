@@ -14,10 +14,23 @@ import java.util.Set;
  * @param safekeepers the address of each reachable Safekeeper, by its ID
  * @param stores      what the Safekeepers have lately said about their data directories
  * @param pageservers the addresses of the reachable Pageservers
+ * @param outdated    those of them that get no work, because their release would delete shared layers
  */
 public record ClusterView(
         List<ClusterNode> nodes,
         Set<Long> members,
         Map<String, String> safekeepers,
         List<StoreReport> stores,
-        Set<String> pageservers) {}
+        Set<String> pageservers,
+        Set<String> outdated) {
+
+    /** A view without outdated Pageservers. */
+    public ClusterView(
+            List<ClusterNode> nodes,
+            Set<Long> members,
+            Map<String, String> safekeepers,
+            List<StoreReport> stores,
+            Set<String> pageservers) {
+        this(nodes, members, safekeepers, stores, pageservers, Set.of());
+    }
+}

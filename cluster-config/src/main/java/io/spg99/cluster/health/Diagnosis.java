@@ -168,9 +168,18 @@ final class Diagnosis {
     }
 
     private List<Fault> pageserverFaults() {
-        boolean none = view.pageservers().isEmpty();
+        boolean none = view.outdated().containsAll(view.pageservers());
         String effect = none ? "no snapshots are made and no WAL is archived" : "the other Pageservers do its work";
-        List<Fault> faults = withRole(view, "pageserver")
+        Stream<Fault> outdated = withRole(view, "pageserver")
+                .filter(node -> !isAbsent(node) && view.outdated().contains(node.address()))
+                .map(node -> new Fault(
+                        Kind.PAGESERVER,
+                        node.name(),
+                        "",
+                        "the Pageserver on %s has an older version that would delete shared data, so %s"
+                                .formatted(node.name(), effect),
+                        "upgrade the node; it gets no work until then"));
+        Stream<Fault> unreachable = withRole(view, "pageserver")
                 .filter(node -> isAbsent(node) || !view.pageservers().contains(node.address()))
                 .filter(node -> none || !node.drained())
                 .map(node -> new Fault(
@@ -178,8 +187,8 @@ final class Diagnosis {
                         node.name(),
                         "",
                         "the Pageserver on %s is unreachable, so %s".formatted(node.name(), effect),
-                        START_IT))
-                .toList();
+                        START_IT));
+        List<Fault> faults = Stream.concat(unreachable, outdated).toList();
         return none && faults.isEmpty()
                 ? List.of(new Fault(
                         Kind.PAGESERVER,

@@ -160,7 +160,8 @@ final class HealthChecks {
                 discovery.safekeepers().reachable().entrySet().stream()
                         .collect(toMap(entry -> entry.getKey().value(), entry -> address(entry.getValue()))),
                 discovery.storeReports(),
-                discovery.pageservers().all().stream().map(this::address).collect(toSet()));
+                discovery.pageservers().all().stream().map(this::address).collect(toSet()),
+                discovery.pageservers().refused().stream().map(this::address).collect(toSet()));
     }
 
     /** The reference to a local actor has no host. */

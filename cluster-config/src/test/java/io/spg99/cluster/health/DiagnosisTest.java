@@ -36,6 +36,7 @@ class DiagnosisTest {
     private final Map<String, Received> reports = new TreeMap<>();
     private final Map<String, String> safekeepers = new HashMap<>();
     private final Set<String> pageservers = new HashSet<>();
+    private final Set<String> outdated = new HashSet<>();
     private final List<StoreReport> stores = new ArrayList<>();
     private Map<String, String> homes = Map.of();
 
@@ -81,7 +82,8 @@ class DiagnosisTest {
     }
 
     private Diagnosis diagnose() {
-        ClusterView view = new ClusterView(List.copyOf(nodes.values()), Set.of(), safekeepers, stores, pageservers);
+        ClusterView view =
+                new ClusterView(List.copyOf(nodes.values()), Set.of(), safekeepers, stores, pageservers, outdated);
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), homes, LAG_LIMIT, NOW);
         homes = diagnosis.homes();
         return diagnosis;
@@ -136,6 +138,20 @@ class DiagnosisTest {
         pageservers.clear();
         nodes.replaceAll((name, node) -> new ClusterNode(name, node.address(), List.of("safekeeper"), "1", "up"));
         assertFaults("pageserver null");
+    }
+
+    @Test
+    void givenAnOutdatedPageserver_thenItIsNamedAndDoesNotCountAsWorking() {
+        outdated.add(address(1));
+        assertFaults("pageserver db1");
+        assertEquals(
+                "the Pageserver on db1 has an older version that would delete shared data, so the other Pageservers do its work",
+                diagnose().faults().getFirst().message());
+
+        pageservers.retainAll(outdated);
+        assertFaults("pageserver db2", "pageserver db3", "pageserver db1");
+        assertTrue(
+                diagnose().faults().stream().allMatch(fault -> fault.message().endsWith("no WAL is archived")));
     }
 
     @Test

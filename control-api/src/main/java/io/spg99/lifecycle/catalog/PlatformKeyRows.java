@@ -69,11 +69,7 @@ public final class PlatformKeyRows {
      */
     public CompletionStage<Done> replaceMasterKey(String old, String next) {
         return sql.transaction(connection -> {
-                    try (Statement settings = connection.createStatement()) {
-                        // A frozen node keeps its shared lock, and all other sealing queues behind this request.
-                        settings.execute("SET LOCAL lock_timeout = '3s'");
-                    }
-                    lock(connection, "pg_advisory_xact_lock");
+                    lockExclusively(connection);
                     if (!List.of(old, next)
                             .contains(read(connection, MASTER_KEY).orElse(old))) {
                         throw overtaken();
@@ -112,13 +108,24 @@ public final class PlatformKeyRows {
         return sql.transaction(connection -> write(connection, CA, next));
     }
 
-    /** Records both keys whatever the catalog had. Secrets that were sealed with another key stay unreadable. */
+    /**
+     * Records both keys whatever the catalog had. Secrets that were sealed with another key stay unreadable. Fails with
+     * {@link CatalogUnavailable} if a transaction that seals does not end in time.
+     */
     public CompletionStage<Done> overwrite(String masterKeyFingerprint, String caFingerprint) {
         return sql.transaction(connection -> {
-            lock(connection, "pg_advisory_xact_lock");
+            lockExclusively(connection);
             write(connection, MASTER_KEY, masterKeyFingerprint);
             return write(connection, CA, caFingerprint);
         });
+    }
+
+    private static void lockExclusively(Connection connection) throws SQLException {
+        try (Statement settings = connection.createStatement()) {
+            // A frozen node keeps its shared lock, and all other sealing queues behind this request.
+            settings.execute("SET LOCAL lock_timeout = '3s'");
+        }
+        lock(connection, "pg_advisory_xact_lock");
     }
 
     /** A statement of its own, so that the next one sees what was committed while this one waited. */

@@ -47,6 +47,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.awaitility.Awaitility;
@@ -523,6 +524,24 @@ class CatalogTest {
         assertEquals(
                 Optional.of(MasterKey.fingerprint(next)),
                 get(rows.fingerprints()).masterKey());
+    }
+
+    @Test
+    void givenANodeThatFrozeWhileSealing_thenOverwritingTheKeysGivesUp() throws SQLException {
+        try (Connection frozen = DriverManager.getConnection(url, "postgres", "")) {
+            frozen.setAutoCommit(false);
+            assertEquals(Optional.empty(), PlatformKeyRows.lockMasterKey(frozen));
+
+            Throwable refusal = failure(catalog.platformKeys()
+                    .overwrite("key", "ca")
+                    .toCompletableFuture()
+                    .orTimeout(25, TimeUnit.SECONDS));
+
+            assertInstanceOf(CatalogUnavailable.class, refusal);
+            assertEquals(
+                    "55P03",
+                    assertInstanceOf(SQLException.class, refusal.getCause()).getSQLState());
+        }
     }
 
     @Test

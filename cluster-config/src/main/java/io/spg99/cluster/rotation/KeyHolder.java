@@ -2,14 +2,18 @@ package io.spg99.cluster.rotation;
 
 import io.spg99.cluster.pki.CaFiles;
 import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,8 +29,13 @@ final class KeyHolder {
      * What only a control node has.
      *
      * @param inUse the keys with which its catalog seals and opens
+     * @param catalogNeeds is {@link PlatformKeyRows#needs}
      */
-    record Control(MasterKeyFiles files, MasterKey inUse, Peers peers) {}
+    record Control(
+            MasterKeyFiles files,
+            MasterKey inUse,
+            Function<byte[], CompletionStage<Boolean>> catalogNeeds,
+            Peers peers) {}
 
     private final CaFiles ca;
     private final NodeCertificates certificates;
@@ -54,7 +63,7 @@ final class KeyHolder {
             case Step.CreateMasterKey create -> change(step, () -> createMasterKey(create.old()));
             case Step.SendMasterKey send -> sendMasterKey(control().peers().named(send.to()));
             case Step.TakeMasterKey take -> change(step, () -> takeMasterKey(take));
-            case Step.DropMasterKey drop -> change(step, () -> dropMasterKey(drop.old()));
+            case Step.DropMasterKey drop -> dropMasterKey(drop);
             case Step.CreateCa create -> change(step, () -> createCa(create.old()));
             case Step.SendCa send -> sendCa(send.next(), control().peers().named(send.to()));
             case Step.TakeCa take -> change(step, () -> takeCa(take));
@@ -105,10 +114,36 @@ final class KeyHolder {
         }
     }
 
-    private void dropMasterKey(String old) throws IOException {
-        MasterKeyFiles files = control().files();
-        if (files.isRotating() && files.current().fingerprint().equals(old)) {
-            files.promote();
+    /** The catalog is asked without the lock, so that the node answers other steps meanwhile. */
+    private void dropMasterKey(Step.DropMasterKey drop) throws IOException {
+        Optional<StoredMasterKey> old = locked(() -> beingReplaced(drop.old()));
+        if (old.isEmpty()) {
+            return;
+        }
+        if (catalogNeeds(old.get())) {
+            throw new IOException(
+                    "it keeps the old master key, because the catalog still needs it: run 'spg99 rotate master-key' again");
+        }
+        change(drop, () -> {
+            if (beingReplaced(drop.old()).isPresent()) {
+                control().files().promote();
+            }
+        });
+    }
+
+    /** Returns the master key with that fingerprint if this node also has the next one. */
+    private Optional<StoredMasterKey> beingReplaced(String fingerprint) throws IOException {
+        List<StoredMasterKey> keys = control().files().all();
+        return Optional.of(keys.getFirst())
+                .filter(key -> keys.size() > 1 && key.fingerprint().equals(fingerprint));
+    }
+
+    private boolean catalogNeeds(StoredMasterKey key) throws IOException {
+        CompletionStage<Boolean> answer = control().catalogNeeds().apply(key.key());
+        try {
+            return Blocking.await(answer.toCompletableFuture());
+        } catch (IOException e) {
+            throw new IOException("it keeps the old master key, because it cannot read the catalog", e);
         }
     }
 

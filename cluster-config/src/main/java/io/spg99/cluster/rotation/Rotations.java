@@ -60,8 +60,8 @@ public record Rotations(ActorSystem<?> system, CaFiles ca, NodeCertificates cert
         }
         catalog.masterKey().hold(keys.stream().map(StoredMasterKey::key).toList());
         Peers peers = new ClusterPeers(system, nodes);
-        spawn(new KeyHolder(
-                ca, certificates, Optional.of(new KeyHolder.Control(files, catalog.masterKey(), peers)), LOAD_TIME));
+        KeyHolder.Control control = new KeyHolder.Control(files, catalog.masterKey(), catalog::needs, peers);
+        spawn(new KeyHolder(ca, certificates, Optional.of(control), LOAD_TIME));
         return new Coordinator(peers, catalog::replaceMasterKey, catalog::replaceCa, THREADS);
     }
 

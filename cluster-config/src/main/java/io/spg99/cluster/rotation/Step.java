@@ -38,6 +38,7 @@ sealed interface Step {
         }
     }
 
+    /** Fails while the catalog needs that key. */
     record DropMasterKey(String old) implements Step {}
 
     record CreateCa(String old) implements Step {}

@@ -58,6 +58,7 @@ class RotationTest {
         nodes.join("gw", false);
         sealedWith = nodes.masterKey("db1").current().fingerprint();
         nodes.after = (node, step) -> assertWorks();
+        nodes.catalogNeeds = key -> CompletableFuture.completedStage(key.equals(sealedWith));
         coordinator = new Coordinator(
                 nodes,
                 (old, next) -> {
@@ -125,6 +126,23 @@ class RotationTest {
         assertThrows(IllegalArgumentException.class, () -> Base64.getDecoder().decode(second.text()));
         assertFalse(nodes.masterKey("db1").isRotating());
         assertEquals(done, get(coordinator.rotateMasterKey(Optional.of(first.fingerprint()))));
+    }
+
+    @Test
+    void givenACatalogThatNeedsTheOldMasterKeyOrDoesNotAnswer_whenANodeIsToldToDropIt_thenItRefuses()
+            throws IOException {
+        KeyState rotating = nodes.apply("db1", new Step.CreateMasterKey(sealedWith));
+        Step drop = new Step.DropMasterKey(sealedWith);
+
+        String needed =
+                assertThrows(IOException.class, () -> nodes.apply("db1", drop)).toString();
+        nodes.catalogNeeds = key -> CompletableFuture.failedStage(new IllegalStateException("unavailable"));
+        String unknown =
+                assertThrows(IOException.class, () -> nodes.apply("db1", drop)).toString();
+
+        assertTrue(needed.contains("the catalog still needs it"), needed);
+        assertTrue(unknown.contains("cannot read the catalog"), unknown);
+        assertEquals(rotating, nodes.state("db1"));
     }
 
     @Test

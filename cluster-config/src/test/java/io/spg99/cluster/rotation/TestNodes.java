@@ -17,6 +17,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** Nodes with real key files, which call each other directly. A test sees each step before and after it is applied. */
 final class TestNodes implements Peers {
@@ -36,6 +39,9 @@ final class TestNodes implements Peers {
     Observer before = (node, step) -> {};
     Observer after = (node, step) -> {};
     Duration loadTime = Duration.ZERO;
+
+    /** Answers whether the catalog needs the master key with this fingerprint. */
+    Function<String, CompletionStage<Boolean>> catalogNeeds = key -> CompletableFuture.completedStage(true);
 
     /** Creates a platform on the control node {@code first}. */
     TestNodes(Path root, String first) throws IOException {
@@ -89,8 +95,11 @@ final class TestNodes implements Peers {
                 }
             }
         };
-        Optional<KeyHolder.Control> keys = Optional.of(
-                        new KeyHolder.Control(masterKey(name), MasterKey.none(new SecureRandom()), this))
+        Optional<KeyHolder.Control> keys = Optional.of(new KeyHolder.Control(
+                        masterKey(name),
+                        MasterKey.none(new SecureRandom()),
+                        key -> catalogNeeds.apply(MasterKey.fingerprint(key)),
+                        this))
                 .filter(unused -> control);
         nodes.put(
                 name,

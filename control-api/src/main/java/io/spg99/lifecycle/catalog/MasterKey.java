@@ -110,6 +110,10 @@ public final class MasterKey {
                 .orElseThrow(() -> new Unreadable(place));
     }
 
+    static boolean opens(byte[] key, byte[] sealed, String place) {
+        return open(key(key), sealed, place).isPresent();
+    }
+
     private List<Key> held() {
         List<Key> held = keys;
         if (held.isEmpty()) {

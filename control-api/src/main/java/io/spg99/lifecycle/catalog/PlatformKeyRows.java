@@ -26,6 +26,8 @@ public final class PlatformKeyRows {
     private static final String MASTER_KEY = "master";
     private static final String CA = "ca";
 
+    private static final String ALL_ROWS = "true";
+
     /** Each is empty if that key was never rotated. */
     public record Fingerprints(Optional<String> masterKey, Optional<String> ca) {}
 
@@ -86,6 +88,24 @@ public final class PlatformKeyRows {
             done = done.thenCompose(before -> reseal(column, column.start(), fingerprint));
         }
         return done;
+    }
+
+    /**
+     * Completes with true if that master key is the one that seals, or if it opens a stored secret. It needs no lock:
+     * once the record names a later key, no secret is stored under this one again.
+     */
+    public CompletionStage<Boolean> needs(byte[] key) {
+        return sql.transaction(connection -> {
+            if (read(connection, MASTER_KEY).map(MasterKey.fingerprint(key)::equals).orElse(true)) {
+                return true;
+            }
+            for (SealedColumn column : SEALED) {
+                if (column.count(connection, ALL_ROWS, key, true) > 0) {
+                    return true;
+                }
+            }
+            return false;
+        });
     }
 
     private static CatalogConflict overtaken() {

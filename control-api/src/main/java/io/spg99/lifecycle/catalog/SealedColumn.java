@@ -71,6 +71,29 @@ record SealedColumn(String table, String column, List<String> primaryKey, Functi
         }
     }
 
+    /**
+     * Counts the values that the key opens, or those that it does not open. It takes no row locks.
+     *
+     * @param connection is in a transaction, because the driver otherwise fetches all rows at once
+     * @param condition selects the rows, in SQL
+     */
+    long count(Connection connection, String condition, byte[] key, boolean opened) throws SQLException {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT %1$s, %2$s FROM %3$s WHERE %2$s IS NOT NULL AND %4$s"
+                        .formatted(String.join(", ", primaryKey), column, table, condition))) {
+            select.setFetchSize(FETCH);
+            long count = 0;
+            try (ResultSet rows = select.executeQuery()) {
+                while (rows.next()) {
+                    if (MasterKey.opens(key, rows.getBytes(column), place.apply(keyOf(rows))) == opened) {
+                        count++;
+                    }
+                }
+            }
+            return count;
+        }
+    }
+
     private List<String> keyOf(ResultSet row) throws SQLException {
         List<String> values = new ArrayList<>();
         for (String name : primaryKey) {

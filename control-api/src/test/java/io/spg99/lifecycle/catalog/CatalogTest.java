@@ -564,6 +564,22 @@ class CatalogTest {
     }
 
     @Test
+    void aMasterKeyIsNeededWhileItSealsOrOpensAnySecret() {
+        byte[] next = RANDOM.generateSeed(MasterKey.BYTES);
+        PlatformKeyRows rows = catalog.platformKeys();
+        assertTrue(get(rows.needs(key)), "it seals, although nothing is stored yet");
+        get(catalog.tenants().create("demo"));
+        rows.masterKey().hold(List.of(key, next));
+
+        get(rows.overwrite(MasterKey.fingerprint(next), "ca"));
+        assertTrue(get(rows.needs(key)), "the record has changed, but the password has not");
+
+        get(rows.resealAll(MasterKey.fingerprint(next)));
+        assertFalse(get(rows.needs(key)));
+        assertTrue(get(rows.needs(next)));
+    }
+
+    @Test
     void aRotationKnowsEverySealedColumn() throws SQLException {
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement();

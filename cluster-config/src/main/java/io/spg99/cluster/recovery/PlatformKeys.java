@@ -13,6 +13,8 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -83,6 +85,13 @@ record PlatformKeys(String masterKey, String apiKey, String caCertificate, Strin
             differences.add("Its CA is not the last one: clients that verify the server need its ca.crt.");
         }
         return differences;
+    }
+
+    /** Counts the catalog's secrets that the master key cannot decrypt. Leaves the connection in a transaction. */
+    long unreadable(Connection catalog) throws SQLException {
+        catalog.setAutoCommit(false);
+        return PlatformKeyRows.unreadable(
+                catalog, StoredMasterKey.parse(masterKey).key());
     }
 
     /** Returns true if the data directory has a master key or a CA, and it is not this platform's. */

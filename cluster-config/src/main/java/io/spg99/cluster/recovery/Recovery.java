@@ -9,6 +9,7 @@ import io.spg99.cluster.node.SafekeeperHome;
 import io.spg99.cluster.recovery.Assessment.Verdict;
 import io.spg99.cluster.rotation.Rotations;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Sealed;
@@ -194,7 +195,7 @@ public final class Recovery {
             for (int round = 1; ; round++) {
                 Survey survey;
                 try {
-                    survey = Survey.take(system, bucket, workspace, reader);
+                    survey = Survey.take(system, bucket, workspace, reader, keys);
                 } catch (IOException e) {
                     if (round == rounds) {
                         throw new IOException("the catalog cannot be recovered: " + e.getMessage(), e);
@@ -216,7 +217,7 @@ public final class Recovery {
                                 .toList());
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
-                    checkKeys(survey);
+                    checkKeys(survey.keys(), survey.unreadable());
                     return report;
                 }
                 say.accept("Something is missing. Checking again, because a running platform may be changing it …");
@@ -225,9 +226,11 @@ public final class Recovery {
         }
     }
 
-    private void checkKeys(Survey survey) throws IOException {
-        List<String> differences = keys.differences(survey.keys());
+    /** @param unreadable how many of the catalog's secrets the key file cannot decrypt */
+    void checkKeys(Fingerprints catalog, long unreadable) throws IOException {
+        List<String> differences = keys.differences(catalog);
         if (differences.isEmpty()) {
+            checkSecrets(unreadable);
             return;
         }
         String cause = "the key file is outdated, because a key was rotated. " + String.join(" ", differences);
@@ -237,6 +240,23 @@ public final class Recovery {
                     + " --outdated-keys");
         }
         say.accept("Warning: " + cause);
+    }
+
+    /** The bucket can end in the middle of a rotation: the catalog names the new key, but some rows need the old one. */
+    private void checkSecrets(long unreadable) {
+        if (unreadable == 0) {
+            return;
+        }
+        String cause = ("the catalog in the bucket has secrets that are encrypted with a master key that the key file"
+                        + " lacks (%d of them).")
+                .formatted(unreadable);
+        String repair = "run 'spg99 tenant rotate' for each tenant and 'spg99 db rotate' for each branch";
+        if (!outdatedKeys) {
+            throw new UserError(cause + " If the master key was just rotated, keep the earlier key file, and check"
+                    + " again in a minute. If this stays, " + repair
+                    + ". If the platform is lost, add --outdated-keys");
+        }
+        say.accept("Warning: " + cause + " Passwords still work for logins. After a recovery, " + repair + ".");
     }
 
     /**

@@ -30,6 +30,7 @@ import java.util.Set;
  * @param catalog how far the system database is recovered
  * @param timelines all that the system database and the databases use or have used
  * @param keys those that the catalog names
+ * @param unreadable how many of the catalog's secrets the key file cannot decrypt
  */
 record Survey(
         int number,
@@ -38,14 +39,16 @@ record Survey(
         Assessment catalog,
         List<CatalogReader.Entry> databases,
         Set<TimelineId> timelines,
-        Fingerprints keys) {
+        Fingerprints keys,
+        long unreadable) {
 
-    private record Content(List<CatalogReader.Entry> databases, Fingerprints keys) {}
+    private record Content(List<CatalogReader.Entry> databases, Fingerprints keys, long unreadable) {}
 
     static final TimelineOwner SYSTEM = new TimelineOwner(SystemDatabase.ID, SystemDatabase.NAME, SystemDatabase.NAME);
 
     /** Blocks. */
-    static Survey take(SystemTimeline system, ObjectStore bucket, Workspace workspace, CatalogReader reader)
+    static Survey take(
+            SystemTimeline system, ObjectStore bucket, Workspace workspace, CatalogReader reader, PlatformKeys keyFile)
             throws IOException {
         int latest = system.latestRecovery();
         Base source = system.base(lastStarted(system, latest));
@@ -66,7 +69,10 @@ record Survey(
                     rehearsal.objects(),
                     sealed,
                     SystemDatabase.NAME,
-                    connection -> new Content(reader.read(connection), PlatformKeyRows.fingerprints(connection)));
+                    connection -> new Content(
+                            reader.read(connection),
+                            PlatformKeyRows.fingerprints(connection),
+                            keyFile.unreadable(connection)));
             List<CatalogReader.Entry> databases = content.databases();
             boolean behind = snapshots.stream().map(SnapshotStore::endOf).anyMatch(end::isBefore);
             Assessment catalog = new Assessment(
@@ -81,7 +87,8 @@ record Survey(
                     catalog,
                     databases,
                     timelines(system, latest, databases),
-                    content.keys());
+                    content.keys(),
+                    content.unreadable());
         } catch (SealRefusedException e) {
             throw new UserError("the bucket has no complete state of the platform's catalog (%s). %s"
                     .formatted(e.getMessage(), Recovery.EARLIER_RELEASES));

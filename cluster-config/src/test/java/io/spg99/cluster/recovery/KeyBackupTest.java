@@ -121,6 +121,22 @@ class KeyBackupTest {
     }
 
     @Test
+    void givenACatalogThatNamesTheKeyButHasSecretsOfAnother_thenTheKeyFileIsRefusedUnlessThatIsAccepted()
+            throws IOException {
+        String key = StoredMasterKey.parse(PlatformKeys.read(data, Map.of()).masterKey())
+                .fingerprint();
+        Fingerprints catalog = new Fingerprints(Optional.of(key), Optional.empty());
+        Recovery recovery = open(dev(data), Map.of());
+
+        recovery.checkKeys(catalog, 0);
+        assertRefused("keep the earlier key file", () -> recovery.checkKeys(catalog, 1));
+        assertEquals(List.of(), said);
+
+        recovery.withOutdatedKeys().checkKeys(catalog, 1);
+        assertTrue(said.getFirst().contains("spg99 tenant rotate"), said::toString);
+    }
+
+    @Test
     void theBucketsPlaceIsSaved_butNotItsCredentials() throws IOException {
         Site site = configured("spg99.object-storage { kind = s3, s3 { bucket = b, access-key = k, secret-key = s } }");
 

@@ -49,6 +49,9 @@ public final class KeptAnswers {
             List.of("key_id", "idempotency_key"),
             row -> place(row.get(0), row.get(1)));
 
+    /** Selects the rows that a request can still get. Older ones stay until the next request removes them. */
+    static final String UNEXPIRED = "begun_at >= now() - interval '%d seconds'".formatted(KEPT.toSeconds());
+
     private final Sql sql;
     private final MasterKey masterKey;
     private final Clock clock;

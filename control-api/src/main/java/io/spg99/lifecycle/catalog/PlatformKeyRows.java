@@ -50,11 +50,32 @@ public final class PlatformKeyRows {
 
     /** Also reads the catalog of an earlier release, which lacks the table. */
     public static Fingerprints fingerprints(Connection connection) throws SQLException {
+        return exists(connection, "catalog.platform_key")
+                ? new Fingerprints(read(connection, MASTER_KEY), read(connection, CA))
+                : new Fingerprints(Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * Counts the secrets in use that this master key does not open. The record of the key does not tell, because a
+     * rotation changes it before the secrets. Also reads the catalog of an earlier release, which may lack tables.
+     *
+     * @param connection should be in a transaction, because the driver otherwise fetches all rows at once
+     */
+    public static long unreadable(Connection connection, byte[] key) throws SQLException {
+        long count = 0;
+        for (SealedColumn column : SEALED) {
+            if (exists(connection, column.table())) {
+                String inUse = column.equals(KeptAnswers.SEALED) ? KeptAnswers.UNEXPIRED : ALL_ROWS;
+                count += column.count(connection, inUse, key, false);
+            }
+        }
+        return count;
+    }
+
+    private static boolean exists(Connection connection, String table) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet table = statement.executeQuery("SELECT to_regclass('catalog.platform_key') IS NOT NULL")) {
-            return table.next() && table.getBoolean(1)
-                    ? new Fingerprints(read(connection, MASTER_KEY), read(connection, CA))
-                    : new Fingerprints(Optional.empty(), Optional.empty());
+                ResultSet row = statement.executeQuery("SELECT to_regclass('" + table + "') IS NOT NULL")) {
+            return row.next() && row.getBoolean(1);
         }
     }
 
@@ -96,7 +117,9 @@ public final class PlatformKeyRows {
      */
     public CompletionStage<Boolean> needs(byte[] key) {
         return sql.transaction(connection -> {
-            if (read(connection, MASTER_KEY).map(MasterKey.fingerprint(key)::equals).orElse(true)) {
+            if (read(connection, MASTER_KEY)
+                    .map(MasterKey.fingerprint(key)::equals)
+                    .orElse(true)) {
                 return true;
             }
             for (SealedColumn column : SEALED) {

@@ -580,6 +580,33 @@ class CatalogTest {
     }
 
     @Test
+    void givenHalfARotation_thenTheSecretsInUseThatTheNewKeyDoesNotOpenAreCounted() throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        get(catalog.databases().add(spec(tenant, "app")));
+        addBranch(tenant, "preview");
+        String secret = new Secrets(RANDOM).apiKey();
+        get(catalog.apiKeys().ensure("bootstrap", secret));
+        ApiKey caller = get(catalog.apiKeys().find(secret)).orElseThrow();
+        get(catalog.answers().begin(caller, "answered", "POST"));
+        get(catalog.answers().finish(caller, "answered", 201, "password"));
+        byte[] next = RANDOM.generateSeed(MasterKey.BYTES);
+        PlatformKeyRows rows = catalog.platformKeys();
+        rows.masterKey().hold(List.of(key, next));
+        get(rows.overwrite(MasterKey.fingerprint(next), "ca"));
+
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            assertEquals(3, PlatformKeyRows.unreadable(connection, next));
+            statement.execute("UPDATE catalog.answer SET begun_at = begun_at - interval '25 hours'");
+            assertEquals(2, PlatformKeyRows.unreadable(connection, next));
+            get(rows.resealAll(MasterKey.fingerprint(next)));
+            assertEquals(0, PlatformKeyRows.unreadable(connection, next));
+            statement.execute("DROP TABLE catalog.branch_password");
+            assertEquals(1, PlatformKeyRows.unreadable(connection, key), "an earlier release lacks tables");
+        }
+    }
+
+    @Test
     void aRotationKnowsEverySealedColumn() throws SQLException {
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement();

@@ -108,15 +108,18 @@ final class Diagnosis {
     }
 
     private Optional<Fault> silence(Received received) {
-        String name = received.report().name();
         return isFresh(received)
                 ? Optional.empty()
-                : Optional.of(new Fault(
-                        Kind.MEMBER,
-                        name,
-                        "",
-                        "node %s has stopped reporting its health".formatted(name),
-                        "check whether one of its disks hangs, and read its log"));
+                : Optional.of(silent(received.report().name()));
+    }
+
+    static Fault silent(String name) {
+        return new Fault(
+                Kind.MEMBER,
+                name,
+                "",
+                "node %s has stopped reporting its health".formatted(name),
+                "check whether one of its disks hangs, and read its log");
     }
 
     private Optional<Fault> storeFault(StoreReport store) {
@@ -207,6 +210,7 @@ final class Diagnosis {
     ClusterFigures figures() {
         return new ClusterFigures(
                 reports.stream()
+                        .filter(received -> received.report().hasFigures())
                         .map(Diagnosis::figures)
                         .sorted(Comparator.comparing(NodeFigures::name))
                         .toList(),

@@ -8,16 +8,24 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
-/** Runs on every node, and sends each report to the {@link HealthCollector}s. The next report replaces a lost one. */
+/**
+ * Runs on every node, and sends each report to the {@link HealthCollector}s. The next report replaces a lost one. If the
+ * first check does not end, it reports that itself, because collectors take a member without a report for an older one.
+ */
 public final class HealthReporter {
 
     public sealed interface Message {}
+
+    /** The node's first check begins. */
+    public record Started(String name, long member) implements Message {}
 
     public record Examined(NodeReport report) implements Message {}
 
     record OthersUseObjectStorage() implements Message, HealthMessage {}
 
-    private record Collectors(Set<ActorRef<HealthCollector.Report>> all) implements Message {}
+    record Collectors(Set<ActorRef<HealthCollector.Report>> all) implements Message {}
+
+    private record FirstReportDue(NodeReport substitute) implements Message {}
 
     private final ActorContext<Message> context;
     private final Runnable othersUseObjectStorage;
@@ -40,10 +48,20 @@ public final class HealthReporter {
 
     private Behavior<Message> with(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {
         return Behaviors.receiveMessage(message -> switch (message) {
+            case Started started -> onStarted(started);
+            case FirstReportDue due ->
+                latest.isEmpty() ? send(collectors, Optional.of(due.substitute())) : Behaviors.same();
             case Examined examined -> send(collectors, Optional.of(examined.report()));
             case Collectors changed -> send(changed.all(), latest);
             case OthersUseObjectStorage answer -> onAnswer();
         });
+    }
+
+    private Behavior<Message> onStarted(Started started) {
+        NodeReport substitute =
+                NodeReport.unmeasured(started.name(), started.member(), Diagnosis.silent(started.name()));
+        context.scheduleOnce(Diagnosis.SILENCE, context.getSelf(), new FirstReportDue(substitute));
+        return Behaviors.same();
     }
 
     private Behavior<Message> send(Set<ActorRef<HealthCollector.Report>> collectors, Optional<NodeReport> latest) {

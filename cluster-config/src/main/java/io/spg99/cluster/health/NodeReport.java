@@ -23,6 +23,25 @@ public record NodeReport(
         Lag lag,
         List<Fault> faults) {
 
+    /** Stands in for the result of a check that has not ended. It has no CPUs, which no measured report can have. */
+    static NodeReport unmeasured(String name, long member, Fault fault) {
+        return new NodeReport(
+                name,
+                member,
+                new Load(0, 0, 0, 0),
+                0,
+                Storage.UNKNOWN,
+                List.of(),
+                List.of(),
+                List.of(),
+                new Lag(Map.of(), 0, 0),
+                List.of(fault));
+    }
+
+    boolean hasFigures() {
+        return load.cpus() > 0;
+    }
+
     /** @param cpu from 0 to 1 */
     public record Load(int cpus, double cpu, long memoryBytes, long memoryUsedBytes) {}
 

@@ -72,10 +72,11 @@ final class HealthChecks {
                 HealthCollector.create(new HealthCollector.Ports(
                         () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
                 "health-collector"));
-        SelfCheck check =
-                new SelfCheck(subject(limits), limits, node.resources().meters());
+        SelfCheck.Subject subject = subject(limits);
+        SelfCheck check = new SelfCheck(subject, limits, node.resources().meters());
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
+        reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
         check.start(result -> {
             reporter.tell(new HealthReporter.Examined(result.report()));
             onExamined(result);

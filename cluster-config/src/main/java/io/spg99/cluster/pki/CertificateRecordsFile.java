@@ -3,6 +3,7 @@ package io.spg99.cluster.pki;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.storage.tls.FollowedFiles;
 import io.spg99.storage.tls.RevokedSerials;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
@@ -45,6 +47,7 @@ public final class CertificateRecordsFile {
 
     private final Path records;
     private final Path revoked;
+    private final FollowedFiles<RevokedSerials> followed;
 
     private final ReentrantLock listing = new ReentrantLock();
 
@@ -57,6 +60,7 @@ public final class CertificateRecordsFile {
     public CertificateRecordsFile(Path directory) {
         records = directory.resolve("certificates.json");
         revoked = RevokedSerials.beside(directory.resolve(PlatformPki.CA));
+        followed = new FollowedFiles<>(List.of(revoked), replacing -> RevokedSerials.read(revoked));
     }
 
     /** A file that cannot be read does not keep the node from starting, because the other nodes have copies. */
@@ -88,11 +92,14 @@ public final class CertificateRecordsFile {
                 records, JSON.writeValueAsBytes(new Content(FORMAT, current.certificates(), current.removals())));
     }
 
-    /** Puts back the revoked serial numbers if their file was deleted or shortened. Only logs a failure. */
+    /**
+     * Puts back the revoked serial numbers if their file was deleted or shortened. It costs one {@code stat} while the
+     * file is unchanged. Only logs a failure.
+     */
     public void restoreRevoked() {
         listing.lock();
         try {
-            if (!known.isEmpty()) {
+            if (!known.isEmpty() && !followed.get().serials().equals(known)) {
                 completeRevoked();
             }
             warned = false;

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
@@ -197,6 +198,22 @@ class CertificateRecordsTest {
         Files.writeString(revoked, "");
         file.restoreRevoked();
         assertEquals(list, Files.readString(revoked));
+    }
+
+    @Test
+    void aListOfSerialsThatLooksUnchangedIsNotReadAgain(@TempDir Path pki) throws IOException {
+        Path revoked = pki.resolve("revoked");
+        CertificateRecordsFile file = new CertificateRecordsFile(pki);
+        file.write(EMPTY.joined("db1", of(0), T).removed("db1", T));
+        file.restoreRevoked();
+        FileTime modified = Files.getLastModifiedTime(revoked);
+        // Only a read can notice this change.
+        String blank = " ".repeat(Files.readString(revoked).length());
+        Files.setLastModifiedTime(Files.writeString(revoked, blank), modified);
+
+        file.restoreRevoked();
+
+        assertEquals(blank, Files.readString(revoked));
     }
 
     @Test

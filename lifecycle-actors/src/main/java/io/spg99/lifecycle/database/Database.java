@@ -419,8 +419,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return newSignalHandlerBuilder()
                 .onSignal(RecoveryCompleted.instance(), state -> onRecoveryCompleted())
                 .onSignal(PreRestart.instance(), state -> lag.clear())
-                .onSignal(PostStop.instance(), state -> lag.clear())
+                .onSignal(PostStop.instance(), this::onPostStop)
                 .build();
+    }
+
+    private void onPostStop(DatabaseState state) {
+        lag.clear();
+        status.onActorStopped(state);
     }
 
     /** Starts from fresh parts: after a journal failure this object lives on, but its children and timers do not. */
@@ -466,7 +471,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Locate locate -> runNow(() -> locate.replyTo().tell(new HistoryReply.NotFound()));
             case ShowHistory show -> runNow(() -> show.replyTo().tell(new HistoryReply.NotFound()));
             case Restore restore -> answer(restore.replyTo(), new DatabaseReply.NotFound());
-            case Inspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
+            case Inspected inspected -> runNow(() -> status.onInspected(nothing, inspected));
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case Move move -> runNow(() -> move.replyTo().tell(new Movable(actor.id(), move.generation())));

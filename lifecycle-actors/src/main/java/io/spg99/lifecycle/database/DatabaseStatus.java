@@ -10,6 +10,8 @@ import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -29,6 +31,9 @@ final class DatabaseStatus {
     private final StorageProgress storage;
     private final Autoscaling autoscaling;
     private final LongSupplier sequenceNumber;
+
+    /** The callers whose {@link Inspected} has not arrived yet. Each waits at most for the activity timeout. */
+    private final List<ActorRef<DatabaseReply>> callers = new ArrayList<>();
 
     /** The number of client connections, as the pools last reported it. */
     private int connections;
@@ -57,6 +62,7 @@ final class DatabaseStatus {
 
     /** Asks the pools and the quorum for current values. {@link #onInspected} then replies. */
     void onDescribe(ActorRef<DatabaseReply> replyTo) {
+        callers.add(replyTo);
         CompletionStage<Optional<Lsn>> end = quorum.position();
         actor.context()
                 .pipeToSelf(
@@ -66,10 +72,22 @@ final class DatabaseStatus {
                                 : inspected);
     }
 
-    void onInspected(Existing database, Inspected inspected) {
+    void onInspected(DatabaseState state, Inspected inspected) {
+        callers.remove(inspected.replyTo());
         connections = inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
         inspected.end().ifPresent(storage::onWalEnd);
-        inspected.replyTo().tell(new DatabaseReply.Described(view(database)));
+        inspected.replyTo().tell(describe(state));
+    }
+
+    /** Answers the waiting callers with the last known values. Sharding does not repeat their requests. */
+    void onActorStopped(DatabaseState state) {
+        callers.forEach(caller -> caller.tell(describe(state)));
+    }
+
+    private DatabaseReply describe(DatabaseState state) {
+        return state instanceof Existing database
+                ? new DatabaseReply.Described(view(database))
+                : new DatabaseReply.NotFound();
     }
 
     DatabaseReply accepted(Existing database) {

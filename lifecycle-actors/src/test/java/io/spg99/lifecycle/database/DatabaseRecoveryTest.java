@@ -419,6 +419,24 @@ class DatabaseRecoveryTest {
         assertTrue(world.written().getLast() instanceof GenerationEnded ended && ended.orderly());
     }
 
+    @Test
+    void givenADescriptionThatWaitsForTheQuorum_whenTheActorHasToLeave_thenItIsAnswered() {
+        World world = new World(KIT);
+        world.create();
+        world.database.tell(new Database.Describe(world.replies.getRef()));
+        world.quorum.expectMessageClass(QuorumCommand.GetPositions.class);
+
+        world.database.tell(Database.Leave.INSTANCE);
+
+        assertEquals(
+                "stopped",
+                world.replies
+                        .expectMessageClass(DatabaseReply.Described.class)
+                        .view()
+                        .state());
+        world.expectStopped();
+    }
+
     /** What waits goes on with the next writer: nothing may begin with this one again. */
     @Test
     void givenATransactionThatDoesNotEnd_whenTheActorHasToLeave_thenTheWriterStopsBeforeTheFreezeIsOver() {

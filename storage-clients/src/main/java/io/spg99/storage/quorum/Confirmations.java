@@ -4,6 +4,7 @@ import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperDirectory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
+import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -78,13 +79,23 @@ final class Confirmations {
         if (known.isEmpty() || wanted.isEmpty()) {
             request.replyTo().tell(Optional.empty());
         } else if (!known.get().end().isBefore(wanted.get())) {
-            request.replyTo().tell(known);
+            request.replyTo().tell(known.map(wal -> silentLast(wal, heard.positions())));
         } else if (heard.round() < MOST_ROUNDS) {
             long pause = FIRST_PAUSE_MILLIS << (heard.round() - 1);
             ask(request, heard.round() + 1, wanted, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS));
         } else {
             request.replyTo().tell(Optional.empty());
         }
+    }
+
+    /** A Safekeeper that has stopped may have all the WAL. A reader would wait for seconds before it tries the next. */
+    private static QuorumEvent.Advanced silentLast(QuorumEvent.Advanced wal, List<SafekeeperReply.Position> answers) {
+        List<SafekeeperId> answered =
+                answers.stream().map(SafekeeperReply.Position::safekeeper).toList();
+        List<WalSource> sources = wal.sources().stream()
+                .sorted(Comparator.comparing(source -> !answered.contains(source.safekeeper())))
+                .toList();
+        return new QuorumEvent.Advanced(wal.generation(), wal.history(), wal.end(), sources, wal.over());
     }
 
     private Optional<Lsn> coveringAllCommits(List<SafekeeperReply.Position> positions, int generation) {

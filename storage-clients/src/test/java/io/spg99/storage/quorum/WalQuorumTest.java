@@ -506,9 +506,13 @@ class WalQuorumTest {
     }
 
     private Optional<Lsn> confirm(int generation) {
+        return confirmedWal(generation).map(QuorumEvent.Advanced::end);
+    }
+
+    private Optional<QuorumEvent.Advanced> confirmedWal(int generation) {
         TestProbe<Optional<QuorumEvent.Advanced>> probe = kit.createTestProbe();
         quorum.tell(new QuorumCommand.Confirm(generation, probe.getRef()));
-        return probe.receiveMessage().map(QuorumEvent.Advanced::end);
+        return probe.receiveMessage();
     }
 
     @Test
@@ -544,6 +548,18 @@ class WalQuorumTest {
         answerPositions(2, Map.of(successor, 200L, SK2, 900L, SK3, 300L));
 
         assertEquals(Optional.empty(), confirm(2));
+    }
+
+    @Test
+    void givenASilentSafekeeperWithAllWal_whenConfirming_thenItIsTheLastSource() {
+        followed(2);
+        answerPositions(2, Map.of(SK2, 150L, SK3, 150L));
+
+        QuorumEvent.Advanced wal = Awaitility.await()
+                .until(() -> confirmedWal(2), Optional::isPresent)
+                .orElseThrow();
+
+        assertEquals(SK1, wal.sources().getLast().safekeeper());
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -54,12 +55,16 @@ record BucketRecovery(Path data) {
         return exit.output();
     }
 
-    /** Waits until a check finds this text in its report, which shows that the bucket has the catalog up to there. */
-    String awaitCheck(String text, String... options) {
+    /**
+     * Waits until a check reports this database as recoverable, which shows that the bucket has the catalog up to its
+     * creation. The name alone does not: a report also names the timelines that the catalog does not know.
+     */
+    String awaitCheck(String database, String... options) {
+        Pattern row = Pattern.compile("(?m)^" + database + " .* ok$");
         String[] check = Stream.concat(Stream.of("--check"), Stream.of(options)).toArray(String[]::new);
-        return Awaitility.await("a report with " + text)
+        return Awaitility.await("a report with " + database)
                 .atMost(Limits.HANG)
-                .until(() -> recover(check), report -> report.contains(text));
+                .until(() -> recover(check), report -> row.matcher(report).find());
     }
 
     /** Waits until the bucket has all commits that a stopped or a busy database has acknowledged by now. */

@@ -404,7 +404,11 @@ final class ThreeMachines implements AutoCloseable {
 
     /** The machine on which an awake database runs, according to the machine {@code asked}. */
     int writersMachine(int asked, String database) {
-        String worker = api(asked).database(TENANT, database).path("worker_id").asText();
+        // The API answers 503 for as long as the system database is starting on another machine.
+        String worker = api(asked)
+                .awaitDatabase(TENANT, database, Limits.HANG, view -> view.hasNonNull("worker_id"))
+                .path("worker_id")
+                .asText();
         return Integer.parseInt(worker.substring("db".length()));
     }
 

@@ -138,18 +138,19 @@ public final class ApiClient {
         return get("/v2/tenants/" + tenant + "/dbs/" + database).body();
     }
 
-    /** Asks for a database every 20 ms until it is as wanted. */
+    /** Asks for a database every 20 ms until it is as wanted. An answer of 503 says nothing about it. */
     public JsonNode awaitDatabase(String tenant, String database, Duration limit, Predicate<JsonNode> wanted) {
         Instant end = Instant.now().plus(limit);
-        JsonNode last = database(tenant, database);
-        while (!wanted.test(last)) {
+        String path = "/v2/tenants/" + tenant + "/dbs/" + database;
+        Answer last = get(path);
+        while (last.status() == 503 || !wanted.test(last.body())) {
             if (Instant.now().isAfter(end)) {
                 throw new IllegalStateException("database not as wanted in " + limit + ": " + last);
             }
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-            last = database(tenant, database);
+            last = get(path);
         }
-        return last;
+        return last.body();
     }
 
     /** Waits until the newest snapshot contains all WAL of a stopped database. */

@@ -426,6 +426,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private void onPostStop(DatabaseState state) {
         lag.clear();
         status.onActorStopped(state);
+        if (state instanceof Existing database) {
+            historyEvents.onActorStopped(database);
+        }
     }
 
     /** Starts from fresh parts: after a journal failure this object lives on, but its children and timers do not. */

@@ -100,6 +100,11 @@ final class HistoryEventHandler {
         return actor.services().history().isPresent() && archiving.finish(database);
     }
 
+    /** Sharding does not repeat the requests of the callers that wait for the archive. */
+    void onActorStopped(Existing database) {
+        archiving.giveUp(database);
+    }
+
     private void onDeleting(Existing database) {
         archiving.forget();
         archiving.giveUp(database);

@@ -234,6 +234,17 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenACallerThatWaitsForTheArchive_whenTheActorStops_thenItIsToldToTryAgain() {
+        World world = running();
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        world.expectQuorum(QuorumCommand.Confirm.class);
+
+        KIT.stop(world.database);
+
+        answers.expectMessageClass(HistoryReply.Unavailable.class);
+    }
+
+    @Test
     void givenALostWriter_whenItsEndIsArchived_thenLaterActorsNeedNoSafekeeperAndSkipThePromisedNumber() {
         World world = afterACrash(0);
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));

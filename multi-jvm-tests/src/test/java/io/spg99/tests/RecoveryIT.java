@@ -263,7 +263,8 @@ class RecoveryIT {
             assertTrue(exit.output().contains("(recovery 1), except for"), exit.output());
         }
         Files.move(old.resolve("sk2"), data.resolve("safekeepers/sk2"));
-        Exit.assertRefused(DevProcess.launch(data), "from another recovery");
+        // Pekko has started before this refusal. The launcher turns off the JDK's warning about it in the same way.
+        Exit.assertRefused(DevProcess.launch(data, "-Dsun.misc.unsafe.memory.access=allow"), "from another recovery");
         FileTree.delete(data.resolve("safekeepers/sk2"));
         try (DevProcess dev = DevProcess.start(data)) {
             assertEquals("64", sql(dev, "app", "SELECT count(*) FROM account"));

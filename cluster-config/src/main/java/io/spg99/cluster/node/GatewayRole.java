@@ -92,6 +92,11 @@ final class GatewayRole {
         }
     }
 
+    /** The node's actors have stopped, and the Gateway goes on. */
+    void onNodeStopped() {
+        gateway.onNodeStopped();
+    }
+
     /** Stops the Gateway of the process, whether or not this node started it. */
     CompletionStage<Done> stop() {
         return gateway.stop(STOP_LIMIT);

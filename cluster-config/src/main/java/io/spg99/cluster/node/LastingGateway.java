@@ -39,6 +39,14 @@ public final class LastingGateway {
         return joined;
     }
 
+    /**
+     * Makes logins wait for the next node. The shutdown task of {@link #join} has not done that if the cluster removed
+     * the node before the task was added.
+     */
+    void onNodeStopped() {
+        server.ifPresent(GatewayServer::leaveCluster);
+    }
+
     /** It listens, whether or not its node is in a cluster. */
     public boolean isOpen() {
         return server.isPresent();

@@ -373,6 +373,7 @@ public final class Node {
                 .map(closing -> closing.exceptionally(listenerEnded -> null))
                 .ifPresent(closing -> awaitStop("HTTP API", closing, deadline.atMost(CLIENTS_STOP_LIMIT)));
         stopActorsAndResources(deadline);
+        gateway.onNodeStopped();
     }
 
     private void stopActorsAndResources(Deadline deadline) {

@@ -72,7 +72,10 @@ final class Sql implements AutoCloseable {
         try {
             threads.execute(() -> complete(result, work));
         } catch (RejectedExecutionException e) {
-            result.completeExceptionally(new CatalogUnavailable("too many requests are waiting for the catalog", e));
+            String cause = threads.isShutdown()
+                    ? "this node has closed its connections to the catalog"
+                    : "too many requests are waiting for the catalog";
+            result.completeExceptionally(new CatalogUnavailable(cause, e));
         }
         return result;
     }

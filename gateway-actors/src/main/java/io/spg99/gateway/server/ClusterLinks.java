@@ -22,14 +22,19 @@ final class ClusterLinks implements TenantDirectory {
     /** The one that is there, or was last. */
     private volatile Optional<ClusterLink> latest = Optional.empty();
 
-    void set(ClusterLink next) {
+    /** Replaces the current link, also if nobody has reported its loss. */
+    synchronized void set(ClusterLink next) {
         latest = Optional.of(next);
-        present.complete(next);
+        if (!present.complete(next)) {
+            present = CompletableFuture.completedFuture(next);
+        }
     }
 
-    /** What comes now waits for the next. */
-    void lose() {
-        present = new CompletableFuture<>();
+    /** Later questions wait for the next link, together with those that are waiting already. */
+    synchronized void lose() {
+        if (present.isDone()) {
+            present = new CompletableFuture<>();
+        }
     }
 
     ClusterLink latest() {

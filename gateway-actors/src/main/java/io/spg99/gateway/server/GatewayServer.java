@@ -238,7 +238,7 @@ public final class GatewayServer {
 
     /**
      * Called when the cluster has removed this Gateway's node. Clients stay connected and use the existing server
-     * connections. A client that needs a new one waits for {@link #joinCluster}.
+     * connections. A client that needs a new one waits for {@link #joinCluster}. It may be called again.
      *
      * @return completes when the node's ActorSystem is no longer needed
      */

@@ -146,11 +146,15 @@ final class GatewayFixture {
                 .withFallback(ConfigFactory.load().getConfig("spg99.gateway"));
     }
 
+    /** Like a node's catalog, it looks up no login after the node has ended. */
     private TenantDirectory directory() {
+        CompletableFuture<?> nodeEnded = actors.system().getWhenTerminated().toCompletableFuture();
         return new TenantDirectory() {
             @Override
             public CompletionStage<Optional<Tenant>> find(String user) {
-                return directoryDown ? down() : oneTenant(poolMode, allowed).find(user);
+                return directoryDown || nodeEnded.isDone()
+                        ? down()
+                        : oneTenant(poolMode, allowed).find(user);
             }
 
             @Override

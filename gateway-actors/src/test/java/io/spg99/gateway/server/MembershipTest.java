@@ -69,6 +69,32 @@ class MembershipTest {
         }
     }
 
+    /** This happens when the cluster removes a node that is just starting its Gateway. */
+    @Test
+    void givenANodeThatEndedUnreported_whenTheNextOneJoins_thenLoginsUseItsCatalog() throws Exception {
+        gateway.actors.shutdownTestKit();
+
+        gateway.joinCluster();
+
+        try (Connection client = gateway.connect()) {
+            assertEquals("2", query(client, "SELECT 2"));
+        }
+    }
+
+    @Test
+    void givenAWaitingLogin_whenTheLossIsReportedAgain_thenTheNextNodeServesIt() throws Exception {
+        gateway.loseCluster();
+        Future<Connection> login = clients.submit(() -> gateway.connect());
+        assertThrows(TimeoutException.class, () -> login.get(300, TimeUnit.MILLISECONDS));
+
+        gateway.server.leaveCluster();
+        gateway.joinCluster();
+
+        try (Connection client = login.get(30, TimeUnit.SECONDS)) {
+            assertEquals("2", query(client, "SELECT 2"));
+        }
+    }
+
     @Test
     void givenAnotherWriterMeanwhile_whenJoined_thenClientsAreServedByIt() throws Exception {
         try (Connection client = gateway.connect()) {

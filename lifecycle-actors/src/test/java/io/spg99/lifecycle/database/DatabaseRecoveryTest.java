@@ -544,8 +544,7 @@ class DatabaseRecoveryTest {
     @Test
     void givenPromisesAhead_whenWoken_thenTheComputeRecoversAtOnceAndNobodyIsAskedAgain() {
         World world = stopped();
-        QuorumCommand.Prepare ahead = world.expectPrepare(3);
-        ahead.replyTo().tell(new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
+        world.answer(world.expectPrepare(3), new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
         world.demand();
         await("generation 3 recovers").until(() -> world.recovering.contains(3));
         world.following(world.accepting(3));
@@ -569,9 +568,8 @@ class DatabaseRecoveryTest {
     @Test
     void givenPromisesThatCouldNotBeHad_whenWoken_thenAnotherNumberIsTaken() {
         World world = stopped();
-        world.expectPrepare(3).replyTo().tell(new QuorumReply.Unavailable("none answers"));
-        // The answer may come after this: then it is the wake that has failed, and is tried again.
-        world.demandUntilItActs(Duration.ofMillis(100));
+        world.answer(world.expectPrepare(3), new QuorumReply.Unavailable("none answers"));
+        world.demand();
         world.boot(4);
     }
 
@@ -588,8 +586,7 @@ class DatabaseRecoveryTest {
     @Test
     void givenPromisesAhead_whenASafekeeperIsFilledAgain_thenTheNumberAfterItsOwnIsTaken() {
         World world = stopped();
-        QuorumCommand.Prepare ahead = world.expectPrepare(3);
-        ahead.replyTo().tell(new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
+        world.answer(world.expectPrepare(3), new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
         world.say(new QuorumEvent.Unfollowable(3, "its Safekeepers have promised generation 4 to another owner"));
         world.demand();
         world.boot(5);
@@ -598,8 +595,7 @@ class DatabaseRecoveryTest {
     @Test
     void givenPromisesAhead_whenTheQuorumIsLost_thenAnotherNumberIsTaken() {
         World world = stopped();
-        QuorumCommand.Prepare ahead = world.expectPrepare(3);
-        ahead.replyTo().tell(new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
+        world.answer(world.expectPrepare(3), new QuorumReply.Prepared(3, LINEAGE, new Lsn(5000), List.of()));
         world.killQuorum();
         world.quorum.expectNoMessage(Duration.ofMillis(100));
         world.demand();

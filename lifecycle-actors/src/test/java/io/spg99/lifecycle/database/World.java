@@ -125,6 +125,10 @@ final class World {
     private final AtomicReference<ActorRef<QuorumCommand>> quorumChild = new AtomicReference<>();
     private final AtomicReference<ActorRef<QuorumEvent>> quorumEvents = new AtomicReference<>();
     private final DatabaseServices services;
+
+    /** Gets a copy of each message when the actor takes it. */
+    private final TestProbe<Database.Command> received;
+
     ActorRef<Database.Command> database;
 
     World(ActorTestKit kit) {
@@ -144,6 +148,7 @@ final class World {
         this.shard = kit.createTestProbe();
         this.replies = kit.createTestProbe();
         this.gateway = kit.createTestProbe();
+        this.received = kit.createTestProbe();
         this.timings = new AtomicReference<>(
                 DatabaseTimings.from(kit.system().settings().config()));
         this.services = new DatabaseServices(
@@ -174,7 +179,12 @@ final class World {
                                 .map(spec -> generation(spec, adopter));
                     }
                 });
-        this.database = kit.spawn(Database.create(id, shard.getRef(), services));
+        this.database = spawnDatabase();
+    }
+
+    private ActorRef<Database.Command> spawnDatabase() {
+        return kit.spawn(Behaviors.monitor(
+                Database.Command.class, received.getRef(), Database.create(id, shard.getRef(), services)));
     }
 
     /** Begins with a journal that an earlier life has written. */
@@ -237,18 +247,7 @@ final class World {
 
     /** Time passes, step by step, until a timer of the actor makes it say something to one of its children. */
     void timePassesUntilItActs(Duration step) {
-        timePassesUntilItHasActed(heard.get(), step);
-    }
-
-    /** Somebody comes who needs the writer, and time passes if the actor does not begin at once. */
-    void demandUntilItActs(Duration step) {
-        acquire();
         int before = heard.get();
-        say(PoolsEvent.Demand.INSTANCE);
-        timePassesUntilItHasActed(before, step);
-    }
-
-    private void timePassesUntilItHasActed(int before, Duration step) {
         for (int steps = 0; steps < 30 && heard.get() == before; steps++) {
             timePasses(step);
             try {
@@ -268,7 +267,7 @@ final class World {
     /** As a crash does: nothing is said to anybody. */
     void restart() {
         kit.stop(database);
-        database = kit.spawn(Database.create(id, shard.getRef(), services));
+        database = spawnDatabase();
     }
 
     void create() {
@@ -314,6 +313,16 @@ final class World {
         QuorumCommand.Prepare prepare = quorum.expectMessageClass(QuorumCommand.Prepare.class);
         assertEquals(generation, prepare.generation());
         return prepare;
+    }
+
+    /** Returns when the actor has got the answer. A message that is sent right after a reply can overtake it. */
+    void answer(QuorumCommand.Prepare prepare, QuorumReply reply) {
+        prepare.replyTo().tell(reply);
+        Database.Command message = received.receiveMessage();
+        while (!(message instanceof Database.Answered<?> answered
+                && answered.outcome().equals(new Outcome.Ok<>(reply)))) {
+            message = received.receiveMessage();
+        }
     }
 
     /** The next question for a promise; releases of what is gone do not count. */

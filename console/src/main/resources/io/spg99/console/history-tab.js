@@ -39,7 +39,6 @@ export class HistoryPage {
     this.problem = undefined;
     /** What the database looked like when the history was last requested, and when that was. */
     this.loaded = { stamp: '', time: 0 };
-    /** When the database was last loaded. The bucket's lag is measured up to then. */
     /** Undefined if the field's text cannot be read. `2h ago` is resolved as it is typed, so what is shown is what is sent. */
     this.chosen = parseMoment(query.get('at') ?? '', serverTime());
     this.typed = this.chosen ? fieldText(this.chosen) : (query.get('at') ?? '');

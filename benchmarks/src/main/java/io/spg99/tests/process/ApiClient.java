@@ -135,20 +135,23 @@ public final class ApiClient {
     }
 
     public JsonNode database(String tenant, String database) {
-        return get("/v2/tenants/" + tenant + "/dbs/" + database).body();
+        return getDatabase(tenant, database).body();
+    }
+
+    private Answer getDatabase(String tenant, String database) {
+        return get("/v2/tenants/" + tenant + "/dbs/" + database);
     }
 
     /** Asks for a database every 20 ms until it is as wanted. An answer of 503 says nothing about it. */
     public JsonNode awaitDatabase(String tenant, String database, Duration limit, Predicate<JsonNode> wanted) {
         Instant end = Instant.now().plus(limit);
-        String path = "/v2/tenants/" + tenant + "/dbs/" + database;
-        Answer last = get(path);
+        Answer last = getDatabase(tenant, database);
         while (last.status() == 503 || !wanted.test(last.body())) {
             if (Instant.now().isAfter(end)) {
                 throw new IllegalStateException("database not as wanted in " + limit + ": " + last);
             }
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-            last = get(path);
+            last = getDatabase(tenant, database);
         }
         return last.body();
     }

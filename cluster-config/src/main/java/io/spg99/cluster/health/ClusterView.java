@@ -22,15 +22,4 @@ public record ClusterView(
         Map<String, String> safekeepers,
         List<StoreReport> stores,
         Set<String> pageservers,
-        Set<String> outdated) {
-
-    /** A view without outdated Pageservers. */
-    public ClusterView(
-            List<ClusterNode> nodes,
-            Set<Long> members,
-            Map<String, String> safekeepers,
-            List<StoreReport> stores,
-            Set<String> pageservers) {
-        this(nodes, members, safekeepers, stores, pageservers, Set.of());
-    }
-}
+        Set<String> outdated) {}

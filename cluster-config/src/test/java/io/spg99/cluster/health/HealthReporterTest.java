@@ -37,7 +37,7 @@ class HealthReporterTest {
 
         NodeReport report = collector.receiveMessage().report();
         Diagnosis diagnosis = new Diagnosis(
-                new ClusterView(List.of(), Set.of(7L), Map.of(), List.of(), Set.of()),
+                new ClusterView(List.of(), Set.of(7L), Map.of(), List.of(), Set.of(), Set.of()),
                 List.of(new Diagnosis.Received(report, Instant.EPOCH)),
                 Map.of(),
                 0,

@@ -86,7 +86,7 @@ class HealthReportsTest {
         ClusterHealth health = new ClusterHealth(meters);
         AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(1L, 2L));
         HealthCollector.Ports ports = new HealthCollector.Ports(
-                () -> new ClusterView(List.of(), members.get(), Map.of("sk1", ""), List.of(), Set.of()),
+                () -> new ClusterView(List.of(), members.get(), Map.of("sk1", ""), List.of(), Set.of(), Set.of()),
                 health,
                 100,
                 InstantSource.fixed(Instant.EPOCH));

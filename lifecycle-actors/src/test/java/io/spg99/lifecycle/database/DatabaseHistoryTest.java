@@ -222,9 +222,7 @@ class DatabaseHistoryTest {
 
         world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
 
-        world.expectQuorum(QuorumCommand.Confirm.class)
-                .replyTo()
-                .tell(Optional.of(new QuorumEvent.Advanced(2, LINEAGE, END, List.of(), false)));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
         FakeHistories.Call<Lsn, HistoryAnswer.Archived> upload = histories.nextArchive();
         answers.expectNoMessage(Duration.ofMillis(20));
         upload.answer().complete(new HistoryAnswer.Archived());

@@ -428,12 +428,7 @@ class DatabaseRecoveryTest {
 
         world.database.tell(Database.Leave.INSTANCE);
 
-        assertEquals(
-                "stopped",
-                world.replies
-                        .expectMessageClass(DatabaseReply.Described.class)
-                        .view()
-                        .state());
+        assertEquals("stopped", world.described().state());
         world.expectStopped();
     }
 

@@ -853,9 +853,7 @@ class DatabaseTest {
                     .expectMessageClass(QuorumCommand.GetPositions.class)
                     .replyTo()
                     .tell(new QuorumReply.Positions(1, Lsn.ZERO, Map.of()));
-            DatabaseView view = world.replies
-                    .expectMessageClass(DatabaseReply.Described.class)
-                    .view();
+            DatabaseView view = world.described();
             return view.lastError().equals(Optional.of("alone"));
         });
     }
@@ -896,12 +894,7 @@ class DatabaseTest {
         world.expectActivityQuestion();
         world.quorum.expectMessageClass(QuorumCommand.GetPositions.class);
         world.timePasses(Duration.ofSeconds(1));
-        assertEquals(
-                "stopped",
-                world.replies
-                        .expectMessageClass(DatabaseReply.Described.class)
-                        .view()
-                        .state());
+        assertEquals("stopped", world.described().state());
     }
 
     @Test

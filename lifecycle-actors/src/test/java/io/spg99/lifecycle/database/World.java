@@ -435,6 +435,10 @@ final class World {
         return replies.expectMessageClass(DatabaseReply.Accepted.class).view();
     }
 
+    DatabaseView described() {
+        return replies.expectMessageClass(DatabaseReply.Described.class).view();
+    }
+
     /** Returns the next command of this kind to the quorum, and drops the others before it. */
     <T extends QuorumCommand> T expectQuorum(Class<T> kind) {
         QuorumCommand command = quorum.receiveMessage();

@@ -59,7 +59,7 @@ class ArchitectureTest {
             new MavenModule(
                     "storage-clients",
                     "storage storage.object storage.safekeeper storage.replication storage.quorum storage.pageserver"
-                            + " storage.history storage.agent",
+                            + " storage.history storage.integrity storage.agent",
                     "postgres-runtime"),
             new MavenModule(
                     "storage-snapshots",

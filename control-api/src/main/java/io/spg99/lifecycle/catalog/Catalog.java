@@ -12,6 +12,7 @@ import java.time.Clock;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
+import org.apache.pekko.serialization.Serialization;
 
 /** The catalog of one installation, in PostgreSQL (schema {@code catalog}). Nothing here blocks but open and close. */
 public final class Catalog implements AutoCloseable {
@@ -119,6 +120,11 @@ public final class Catalog implements AutoCloseable {
 
     public DatabaseRows databases() {
         return databases;
+    }
+
+    /** @param serialization that of the journal, which is in the same database as the catalog */
+    public StoredDatabases storedDatabases(Serialization serialization) {
+        return new StoredDatabases(sql, serialization);
     }
 
     public BranchPasswords branchPasswords() {

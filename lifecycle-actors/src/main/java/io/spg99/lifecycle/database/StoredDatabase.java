@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
@@ -16,11 +17,22 @@ import java.util.stream.Stream;
  * @param base of the current timeline; empty while the database is being created
  * @param timelines the current one, and the former ones that its history still uses
  * @param knownEnd object storage should have the WAL at least up to here
+ * @param contents what object storage should have of each timeline that has a base, the current one first
  */
-public record StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Lsn knownEnd, boolean deleting) {
+public record StoredDatabase(
+        Optional<Base> base,
+        List<TimelineId> timelines,
+        Lsn knownEnd,
+        boolean deleting,
+        List<StoredTimeline> contents) {
+
+    public StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Lsn knownEnd, boolean deleting) {
+        this(base, timelines, knownEnd, deleting, List.of());
+    }
 
     public StoredDatabase {
         timelines = List.copyOf(timelines);
+        contents = List.copyOf(contents);
     }
 
     /** Returns the id under which the journal has the database's snapshots and events. */
@@ -48,10 +60,22 @@ public record StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Ls
         Lsn archived = known.archive().map(Measures.Archive::end).orElse(Lsn.ZERO);
         Stream<TimelineId> former = database.timelines().former().stream()
                 .map(one -> new TimelineId(one.base().timelineId()));
+        Lsn knownEnd = database.isAsleep() ? Lsn.max(archived, known.walEnd().orElse(Lsn.ZERO)) : archived;
+        // The end of a sleeping database's WAL is archived a moment after it is known.
+        Stream<StoredTimeline> contents = Stream.concat(
+                database.begin().stream()
+                        .map(base -> stored(base, archived, known.snapshotEnd().orElse(Lsn.ZERO))),
+                database.timelines().former().reversed().stream()
+                        .map(one -> stored(one.base().toBase(), one.end(), Lsn.ZERO)));
         return new StoredDatabase(
                 database.begin(),
                 Stream.concat(Stream.of(database.spec().timeline()), former).toList(),
-                database.isAsleep() ? Lsn.max(archived, known.walEnd().orElse(Lsn.ZERO)) : archived,
-                database.lifecycle() == Lifecycle.DELETING);
+                knownEnd,
+                database.lifecycle() == Lifecycle.DELETING,
+                contents.toList());
+    }
+
+    private static StoredTimeline stored(Base base, Lsn walEnd, Lsn snapshotEnd) {
+        return new StoredTimeline(base.image(), base.timeline(), walEnd, snapshotEnd);
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.storage.history;
 
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.integrity.IntegrityReport;
 
 /** The answer to a {@link HistoryCommand}. */
 public sealed interface HistoryAnswer extends StorageMessage {
@@ -20,6 +21,8 @@ public sealed interface HistoryAnswer extends StorageMessage {
 
     /** No later request can succeed. The reason is for the user. */
     record SealRefused(String reason) implements OfSeal {}
+
+    record Inspected(IntegrityReport report) implements HistoryAnswer {}
 
     record Collected(Retained retained) implements HistoryAnswer {}
 

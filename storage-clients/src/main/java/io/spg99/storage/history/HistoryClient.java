@@ -1,5 +1,7 @@
 package io.spg99.storage.history;
 
+import io.spg99.storage.integrity.Inspection;
+import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -96,6 +98,15 @@ public final class HistoryClient implements TimelineHistories {
                 base.timeline(),
                 HistoryAnswer.Listed.class,
                 replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, replyTo));
+    }
+
+    /** Verifies or repairs a database, which can take hours. */
+    public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
+        TimelineId timeline = inspection.timelines().isEmpty()
+                ? inspection.platform()
+                : inspection.timelines().getFirst().id();
+        return ask(timeline, HistoryAnswer.Inspected.class, replyTo -> new HistoryCommand.Inspect(inspection, replyTo))
+                .thenApply(HistoryAnswer.Inspected::report);
     }
 
     private <T> CompletionStage<T> ask(

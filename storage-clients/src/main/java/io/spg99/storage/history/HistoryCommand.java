@@ -1,6 +1,7 @@
 package io.spg99.storage.history;
 
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.integrity.Inspection;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
@@ -33,6 +34,9 @@ public sealed interface HistoryCommand extends StorageMessage {
 
     /** Answered with {@link HistoryAnswer.SealMade} or {@link HistoryAnswer.SealRefused}. */
     record Seal(SealRequest request, ActorRef<HistoryAnswer> replyTo) implements HistoryCommand {}
+
+    /** Answered with {@link HistoryAnswer.Inspected}. */
+    record Inspect(Inspection inspection, ActorRef<HistoryAnswer> replyTo) implements HistoryCommand {}
 
     /** Deletes the history before {@code keepFrom}. Answered with {@link HistoryAnswer.Collected}. */
     record Collect(TimelineBase base, Instant keepFrom, ActorRef<HistoryAnswer> replyTo) implements HistoryCommand {}

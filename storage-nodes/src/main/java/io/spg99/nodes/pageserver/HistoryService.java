@@ -7,6 +7,7 @@ import io.spg99.storage.history.HistoryCommand;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.integrity.Inspection;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,6 +48,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private static final int READERS = 8;
     private static final int COLLECTORS = 2;
+    private static final int INSPECTORS = 2;
     private static final int MOST_WAITING = 100_000;
     private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
 
@@ -57,6 +59,10 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private final ThreadPoolExecutor readers = threads("history", READERS);
     private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);
     private final ThreadPoolExecutor sweeper = threads("sweep", 1);
+
+    private final ThreadPoolExecutor inspectors = threads("verify", INSPECTORS);
+    /** One thread, so that the limit on the rate holds for the node. */
+    private final ThreadPoolExecutor scrubber = threads("scrub", 1);
 
     private final Cancellable sweeps;
 
@@ -117,12 +123,20 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
                         key("collect", collect.base().timeline(), collect.keepFrom()),
                         collectors,
                         () -> new HistoryAnswer.Collected(work.collect(collect.base(), collect.keepFrom())));
+            case HistoryCommand.Inspect inspect -> inspect(inspect.inspection());
             case HistoryCommand.ListCommits list ->
                 run(
                         key("list", list.base().timeline(), list.since(), list.before(), list.limit()),
                         readers,
                         () -> list(list));
         };
+    }
+
+    private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
+        return run(
+                key(inspection.mode(), inspection.owner().databaseId()),
+                inspection.mode() == Inspection.Mode.SCRUB ? scrubber : inspectors,
+                () -> new HistoryAnswer.Inspected(work.inspect(inspection)));
     }
 
     private static String key(Object... parts) {
@@ -190,7 +204,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
-        List.of(archivers, sealers, readers, collectors, sweeper).forEach(ThreadPoolExecutor::shutdownNow);
+        List.of(archivers, sealers, readers, collectors, sweeper, inspectors, scrubber)
+                .forEach(ThreadPoolExecutor::shutdownNow);
         return this;
     }
 }

@@ -4,6 +4,8 @@ import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.integrity.Inspection;
+import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -31,4 +33,9 @@ public interface HistoryWork {
 
     /** See {@link Collector#sweep}. */
     void sweep() throws IOException;
+
+    /** Verifies or repairs the objects of a database. */
+    default IntegrityReport inspect(Inspection inspection) throws IOException {
+        throw new IOException("this Pageserver cannot verify databases");
+    }
 }

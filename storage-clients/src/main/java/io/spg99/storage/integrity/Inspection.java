@@ -1,0 +1,31 @@
+package io.spg99.storage.integrity;
+
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.wal.TimelineId;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A request to check the objects of one database.
+ *
+ * @param timelines the current one first, and then the former ones. The list is empty for the system database, whose
+ *     timeline is not in the journal
+ * @param platform the ID under which object storage has the system database
+ */
+public record Inspection(Mode mode, TimelineOwner owner, List<StoredTimeline> timelines, TimelineId platform) {
+
+    public enum Mode {
+        /** Reads every object at a limited rate. */
+        SCRUB,
+        VERIFY,
+        REPAIR;
+
+        public String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public Inspection {
+        timelines = List.copyOf(timelines);
+    }
+}

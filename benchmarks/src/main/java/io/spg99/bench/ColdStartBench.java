@@ -219,7 +219,7 @@ final class ColdStartBench extends Benchmark {
     }
 
     static void printPhases(Map<String, double[]> before, Map<String, double[]> after) {
-        System.out.printf("%nwhere our time goes, mean ms (phases overlap; see docs/internals/cold-start.md)%n");
+        System.out.printf("%nwhere our time goes, mean ms (phases overlap; see docs/internals/read-through.md)%n");
         after.forEach((phase, now) -> {
             double[] then = before.getOrDefault(phase, new double[2]);
             if (now[1] > then[1]) {

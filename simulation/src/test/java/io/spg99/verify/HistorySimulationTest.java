@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Rules H1 to H4 under many orders of events; see docs/internals/history-simulation.md. */
+/** Rules H1 to H4 under many orders of events; see docs/internals/simulation.md. */
 class HistorySimulationTest {
 
     @BeforeAll

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rules W1 to W6 under many orders of events; see docs/internals/wal-simulation.md. */
+/** Rules W1 to W6 under many orders of events; see docs/internals/simulation.md. */
 class WalSimulationTest {
 
-    /** These seeds find every deliberate bug of docs/internals/wal-simulation.md that 10,000 seeds find. */
+    /** These seeds find every deliberate bug of docs/internals/simulation.md that 10,000 seeds find. */
     private static final long SEEDS = 5_000;
 
     @BeforeAll

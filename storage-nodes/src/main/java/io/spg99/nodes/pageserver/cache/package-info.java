@@ -1,4 +1,4 @@
-/** The Pageserver's disk cache of object storage. See docs/internals/page-service.md. */
+/** The Pageserver's disk cache of object storage. See docs/internals/read-through.md. */
 @NullMarked
 package io.spg99.nodes.pageserver.cache;
 

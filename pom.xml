@@ -50,6 +50,8 @@
     <!-- The quick tier; the profiles "all" and "long" change these. CONTRIBUTING.md describes the tiers. -->
     <test.excluded.tags>slow,long</test.excluded.tags>
     <spg99.long>false</spg99.long>
+    <!-- The share of the @LongRunning tests that -Pall adds. Share 0 is empty. -->
+    <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
     <spg99.train>false</spg99.train>
     <!-- These limits only end a test that hangs. The second one ends a JVM whose test does not react to an interrupt. -->
@@ -60,8 +62,9 @@
     <!-- .ci/run sets this: a skipped test then fails the build. -->
     <spg99.ci>false</spg99.ci>
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
-    <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine. -->
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions</test.jvm.args>
+    <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine.
+         The last option is the launcher's. JDK 21 does not know it, and the option before it makes that JDK ignore it. -->
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -717,10 +720,10 @@
 
   <profiles>
     <profile>
-      <!-- mvn verify -Pall: also the tests marked @Slow. -->
+      <!-- mvn verify -Pall: also the tests marked @Slow, and with -Dspg99.share=N a share of the long ones. -->
       <id>all</id>
       <properties>
-        <test.excluded.tags>long</test.excluded.tags>
+        <test.excluded.tags>long &amp; !share-${spg99.share}</test.excluded.tags>
         <spg99.train>true</spg99.train>
       </properties>
     </profile>

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -38,6 +39,7 @@ class AutoscalerIT {
 
     @Test
     @LongRunning
+    @Tag("share-3")
     void givenALoadThatComesAndGoes_thenUpToL3AndBackToL1AndStoppedAndNoTransactionIsLost() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
         try (DevProcess dev = DevProcess.start(directory.resolve("data"), QUICK);

@@ -29,6 +29,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A {@code dev} platform comes back from its bucket and its key file. {@code ThreeMachinesIT} recovers a cluster. */
@@ -190,6 +191,7 @@ class RecoveryIT {
 
     @Test
     @LongRunning
+    @Tag("share-1")
     void givenACommitJustBeforeAnOrderlyStop_whenRecovered_thenNothingIsMissing() throws Exception {
         try (DevProcess dev = DevProcess.start(data)) {
             recovery.backUpKeys();
@@ -213,7 +215,6 @@ class RecoveryIT {
     }
 
     @Test
-    @LongRunning
     void givenMistakesAndDamage_whenRecovered_thenEachIsRefusedOrReported() throws Exception {
         Path copy = directory.resolve("copy");
         String timeline;
@@ -263,8 +264,7 @@ class RecoveryIT {
             assertTrue(exit.output().contains("(recovery 1), except for"), exit.output());
         }
         Files.move(old.resolve("sk2"), data.resolve("safekeepers/sk2"));
-        // Pekko has started before this refusal. The launcher turns off the JDK's warning about it in the same way.
-        Exit.assertRefused(DevProcess.launch(data, "-Dsun.misc.unsafe.memory.access=allow"), "from another recovery");
+        Exit.assertRefused(DevProcess.launch(data), "from another recovery");
         FileTree.delete(data.resolve("safekeepers/sk2"));
         try (DevProcess dev = DevProcess.start(data)) {
             assertEquals("64", sql(dev, "app", "SELECT count(*) FROM account"));

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -100,10 +101,11 @@ class SafekeeperProcessesIT {
 
     /**
      * One scenario, because a platform of four JVMs takes seconds to start. With {@code -Pall}, {@code DevContractIT} and
-     * {@code ClusterIT} kill everything under a ledger.
+     * {@code ThreeMachinesIT} kill everything under a ledger.
      */
     @Test
     @LongRunning
+    @Tag("share-10")
     void givenALedger_whenTheRestOrEverythingDies_thenNothingAcknowledgedIsMissing() throws Exception {
         Ledger ledger;
         try (DevProcess dev = startEverything()) {
@@ -142,6 +144,7 @@ class SafekeeperProcessesIT {
     /** Frozen in mid-stream: its connection to the writer stays until that gives it up. */
     @Test
     @LongRunning
+    @Tag("share-2")
     void givenAFrozenSafekeeper_whenALoadGoesOn_thenItsWalIsNotKeptAndItFillsUpFromAPeer() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);
@@ -173,6 +176,7 @@ class SafekeeperProcessesIT {
     /** What must not happen: the slot is dropped while nobody takes WAL. The transaction is lost, the database is not. */
     @Test
     @LongRunning
+    @Tag("share-10")
     void givenAWriterThatRemovedWhatNobodyHas_whenTheSafekeepersComeBack_thenItIsReplaced() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);
@@ -188,7 +192,7 @@ class SafekeeperProcessesIT {
                 safekeeper(id).thaw();
             }
 
-            assertThrows(ExecutionException.class, () -> lost.get(90, TimeUnit.SECONDS));
+            assertThrows(ExecutionException.class, () -> lost.get(Limits.HANG_SECONDS, TimeUnit.SECONDS));
             assertEquals(0, BulkLoad.number(dev, "SELECT count(*) FROM pg_class WHERE relname = 'loaded'"));
             assertTrue(
                     Files.readString(data.resolve("logs").resolve("spg99.log"))

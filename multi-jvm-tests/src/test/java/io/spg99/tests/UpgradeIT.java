@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A data directory goes from the previous release to this build and back. {@code ClusterIT} upgrades a cluster. */
@@ -58,6 +59,7 @@ class UpgradeIT {
 
     @Test
     @LongRunning
+    @Tag("share-1")
     void givenADirectoryOfThePreviousRelease_whenItIsBranchedAndRecoveredFromItsBucket_thenEveryCommitIsThere()
             throws Exception {
         String previous = InstalledTools.previousRelease();

@@ -50,6 +50,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -57,7 +58,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Any machine of a platform with separate roles may go, in order or not. Where {@link ThreeMachinesIT} causes the same
- * fault on machines with all roles, the test here runs only with {@code -Plong}.
+ * fault on machines with all roles, the test here is {@code @LongRunning}.
  */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -67,7 +68,7 @@ class ClusterIT {
 
     private static final Duration CLIENTS_PAUSE = Duration.ofMillis(25);
 
-    /** From the loss of a writer's machine to the next commit; this machine has eight nodes to run, and others' tests. */
+    /** From the loss of a writer's machine to the next commit. Only {@code -Plong} checks it. */
     private static final Duration PAUSE_LIMIT = Duration.ofSeconds(30);
 
     private static final int CLIENTS = 4;
@@ -202,6 +203,7 @@ class ClusterIT {
     /** Transactions that run end, and others wait for the next writer. */
     @Test
     @LongRunning
+    @Tag("share-4")
     @Order(1)
     void whenTheWritersNodeLeavesInOrder_thenAnotherGoesOnAndNoTransactionFails() throws Exception {
         Optional<PgbenchLedger> pgbench = startPgbench("bench", Duration.ofSeconds(20));
@@ -223,14 +225,6 @@ class ClusterIT {
                             tenant.path("pg_user").asText(),
                             tenant.path("pg_password").asText());
         }
-    }
-
-    /** The next test makes the same checks while it changes the version, so only {@code -Plong} runs both. */
-    @Test
-    @LongRunning
-    @Order(2)
-    void whenAllNodesAreRestartedOneAfterTheOther_thenNoTransactionFails() throws Exception {
-        restartAll(Optional.empty(), Set.of(GOING));
     }
 
     @Test
@@ -424,6 +418,7 @@ class ClusterIT {
     /** {@link ThreeMachinesIT} freezes and kills a writer's machine in every full run. */
     @Test
     @LongRunning
+    @Tag("share-4")
     @Order(6)
     void whenTheWritersMachineVanishes_thenAnotherGoesOnAndNothingIsLost() throws Exception {
         try (Ledger ledger = openLedger("lost", MachineCluster.GATEWAY + 1)) {
@@ -433,7 +428,7 @@ class ClusterIT {
             ledger.awaitProgress(20);
             Duration pause = Duration.between(cut, Instant.now());
             System.out.println("from the loss of the writer's machine to the next commits: " + pause);
-            assertTrue(pause.compareTo(PAUSE_LIMIT) < 0, pause::toString);
+            assertTrue(!Rounds.all() || pause.compareTo(PAUSE_LIMIT) < 0, pause::toString);
             cluster.machines().heal(lost);
             cluster.awaitAllReady();
             ledger.awaitProgress(50);
@@ -465,6 +460,7 @@ class ClusterIT {
     /** The first control node is not there when the others start again. */
     @Test
     @LongRunning
+    @Tag("share-4")
     @Order(8)
     void whenAllWereOffAndOneIsLost_thenTheOthersBeginAgainWithEverything() throws Exception {
         try (Ledger ledger = openLedger("off", MachineCluster.GATEWAY)) {
@@ -485,6 +481,7 @@ class ClusterIT {
     /** One after the other, as docs/operations/upgrades.md says. Each machine takes a Pageserver with it. */
     @Test
     @LongRunning
+    @Tag("share-5")
     @Order(9)
     void whenEachSafekeepersMachineIsReplacedByAnEmptyOne_thenAllSleepingDatabasesWakeWithWhatTheyHad()
             throws Exception {

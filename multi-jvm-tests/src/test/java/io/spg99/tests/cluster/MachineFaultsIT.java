@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.cluster.MachineLosses.Parting;
@@ -18,15 +19,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Each machine in turn is lost in each way, then two at once, then the network between control nodes: {@code mvn verify -Plong}. Every build
- * tries some of it in {@link ClusterIT}. {@code -Dspg99.seed=N} repeats an order.
+ * Each machine in turn is lost in each way, then two at once, then the network between control nodes. Without
+ * {@code -Plong}, only one fault of each kind is caused. {@code -Dspg99.seed=N} selects other faults and another order.
  */
 @LongRunning
+@Tag("share-7")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Isolated
 class MachineFaultsIT {
@@ -63,9 +66,13 @@ class MachineFaultsIT {
         losses.closeLedgers();
     }
 
+    private static <T> List<T> some(List<T> faults) {
+        return faults.subList(0, Rounds.of(1, faults.size()));
+    }
+
     @Test
     void whenAnyOneMachineIsLostAndReturns_thenNothingIsLost() throws Exception {
-        for (List<Loss> loss : MachineLosses.ofOne(random)) {
+        for (List<Loss> loss : some(MachineLosses.ofOne(random))) {
             losses.lose(loss);
         }
         losses.verifyLedgers();
@@ -73,7 +80,7 @@ class MachineFaultsIT {
 
     @Test
     void whenTwoMachinesOfDifferentRolesAreLost_thenNothingIsLost() throws Exception {
-        for (List<Loss> pair : MachineLosses.ofTwo(random)) {
+        for (List<Loss> pair : some(MachineLosses.ofTwo(random))) {
             losses.lose(pair);
         }
         losses.verifyLedgers();
@@ -82,7 +89,7 @@ class MachineFaultsIT {
     /** The others reach one control node, or two, or all of them. */
     @Test
     void whenOneControlNodeIsPartedFromTheOthers_thenOneSideGoesOnAndNothingIsLost() throws Exception {
-        for (Parting parting : MachineLosses.partings(random)) {
+        for (Parting parting : some(MachineLosses.partings(random))) {
             losses.part(parting);
         }
         losses.verifyLedgers();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -80,6 +81,7 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
+    @Tag("share-6")
     @Order(5)
     void whenTheClusterGoesBackToThePreviousReleaseAndIsUpgraded_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster);

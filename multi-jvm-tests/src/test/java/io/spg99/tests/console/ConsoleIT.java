@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -370,10 +372,11 @@ class ConsoleIT {
         assertEquals(1, tabs.sent().size(), "the page asks the database once");
     }
 
-    /** On each page of a database in turn, for two minutes. */
+    /** Each page of a database stays open in turn: for two minutes with {@code -Plong}, and otherwise for 15 s. */
     @Test
     @LongRunning
-    void givenTheConsoleOpenForTenMinutes_whenNobodyUsesTheDatabase_thenItSleepsAllTheTime() {
+    @Tag("share-9")
+    void givenTheConsoleOpenForMinutes_whenNobodyUsesTheDatabase_thenItSleepsAllTheTime() {
         login(api);
         wakeOnOpenPage();
         browser.see(".now .state", "Awake");
@@ -382,8 +385,8 @@ class ConsoleIT {
         try (EventFollower events = api.follow()) {
             for (String part : List.of("", "/metrics", "/queries", "/logs", "/sql")) {
                 page("#/databases/demo/app" + part);
-                Awaitility.await("two minutes of sleep at " + part)
-                        .during(Duration.ofMinutes(2))
+                Awaitility.await("the database sleeps at " + part)
+                        .during(Duration.ofSeconds(Rounds.of(15, 120)))
                         .atMost(Duration.ofMinutes(3))
                         .pollInterval(Duration.ofSeconds(1))
                         .until(() -> api.database("demo", "app")

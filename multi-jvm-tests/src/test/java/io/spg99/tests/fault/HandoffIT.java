@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -93,6 +94,7 @@ class HandoffIT {
     /** Transactions of seven statements each, as pgbench runs them; its history says which of them there were. */
     @Test
     @LongRunning
+    @Tag("share-9")
     void givenPgbenchAtWork_whenTheProfileChangesAgainAndAgain_thenItsHistoryHoldsWhatItCounts(Platform platform)
             throws Exception {
         assumeTrue(Program.succeeds("pgbench", "--version"), "pgbench is not installed");
@@ -104,7 +106,7 @@ class HandoffIT {
                         "--protocol=prepared",
                         "--client=32",
                         "--jobs=2",
-                        "--time=240",
+                        "--time=" + Rounds.of(45, 240),
                         database.dsn())
                 .redirectErrorStream(true)
                 .start();
@@ -120,7 +122,7 @@ class HandoffIT {
                 handoffs++;
             }
             System.out.println("[figures] handoffs under pgbench: " + handoffs);
-            assertTrue(handoffs >= 20, "handoffs=" + handoffs);
+            assertTrue(handoffs >= Rounds.of(1, 20), "handoffs=" + handoffs);
             long counted = Long.parseLong(output.awaitValue("transactions actually processed: ", '\n', Limits.HANG));
             assertEquals("0 (0.000%)", output.awaitValue("number of failed transactions: ", '\n', Limits.HANG));
             assertEquals(counted, database.number("SELECT count(*) FROM pgbench_history"));

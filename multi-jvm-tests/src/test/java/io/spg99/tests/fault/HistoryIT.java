@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.thread.Blocking;
-import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -188,7 +187,6 @@ class HistoryIT {
 
     /** The old writer is frozen, and moved away from where the next start of the platform would find and kill it. */
     @Test
-    @LongRunning
     void givenAFrozenWriter_whenItThawsAfterARestore_thenItAcknowledgesNothing(Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();
         database.execute("CREATE TABLE entry (client int, number int)");

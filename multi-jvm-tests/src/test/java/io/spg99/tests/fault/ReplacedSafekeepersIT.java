@@ -3,7 +3,6 @@ package io.spg99.tests.fault;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
@@ -23,12 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Safekeepers are lost for good, one after the other, and empty ones at other addresses come in their place. With
- * {@code -Pall}, {@code ClusterIT} and {@code WalChainTest} replace them too.
- */
+/** Safekeepers are lost for good, one after the other, and empty ones at other addresses replace them. */
 @Slow
-@LongRunning
 @Isolated
 class ReplacedSafekeepersIT {
 

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
-import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
@@ -29,7 +28,6 @@ class SafekeeperLossIT {
 
     /** One that lost its disk is no Safekeeper of this timeline until it has all of it again. */
     @Test
-    @LongRunning
     void givenALoad_whenALostDiskComesBack_thenItCountsOnlyOnceItHasEverything(Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();
         try (Ledger ledger = database.openLedger(CLIENTS, 200)) {

@@ -22,11 +22,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** The disk fills up under the PostgreSQL of journal and catalog. It needs a cluster of its own, so it is not in every build. */
 @LongRunning
+@Tag("share-8")
 @Isolated
 class SystemDiskIT {
 

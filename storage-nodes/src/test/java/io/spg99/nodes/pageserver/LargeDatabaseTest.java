@@ -10,6 +10,7 @@ import io.spg99.storage.snapshot.Blocks;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +27,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,9 +35,10 @@ import org.junit.jupiter.api.Test;
  * Each block holds one row, so the table is loaded with little WAL, and an update of n rows changes n blocks.
  */
 @LongRunning
+@Tag("share-2")
 class LargeDatabaseTest {
 
-    private static final int ROWS = Integer.getInteger("spg99.large.megabytes", 8192) * 128;
+    private static final int ROWS = Integer.getInteger("spg99.large.megabytes", Rounds.of(300, 8192)) * 128;
 
     /** 512 MB. */
     private static final int ROWS_OF_A_LOAD = 65_536;

@@ -54,6 +54,7 @@ import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
 
@@ -702,7 +703,8 @@ class RedoWorkerTest {
 
     @Test
     @LongRunning
-    void givenARelationOfMoreThanAGigabyteAndFiftyThousandSmallOnes_whenSnapshotsAreTaken_thenNothingIsLost()
+    @Tag("share-3")
+    void givenARelationOfMoreThanAGigabyteAndThousandsOfSmallOnes_whenSnapshotsAreTaken_thenNothingIsLost()
             throws Exception {
         TestTimelines.Timeline timeline = timelines.timeline();
         RedoWorker worker = timelines.redoWorker(timelines.objects);
@@ -718,7 +720,7 @@ class RedoWorkerTest {
                         "INSERT INTO huge SELECT i, repeat(md5(i::text), 60) FROM generate_series(1, 30000) i"
                                 + " WHERE i % 20 <> " + part);
             }
-            for (int part = 0; part < 50; part++) {
+            for (int part = 0; part < Rounds.of(9, 50); part++) {
                 Workload.run(connection, """
                         DO $$ BEGIN FOR i IN 1..1000 LOOP
                             EXECUTE format('CREATE TABLE small_%d_%%s AS SELECT %%s AS n', i, i);

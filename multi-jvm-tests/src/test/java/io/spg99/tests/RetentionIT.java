@@ -80,7 +80,6 @@ class RetentionIT {
         long segment = 4 << 20;
         Awaitility.await("the collection")
                 .atMost(Limits.HANG)
-                .ignoreExceptions()
                 .untilAsserted(() -> assertTrue(
                         size(timeline) <= liveBytes * 3 / 2 + segment, size(timeline) + " bytes for " + liveBytes));
     }

@@ -318,7 +318,11 @@ public final class MachineCluster implements AutoCloseable {
      * @param asked a control node that is there
      */
     public int writersMachine(int asked, String tenant, String database) {
-        String worker = api(asked).database(tenant, database).path("worker_id").asText();
+        // The API answers 503 for as long as the system database is starting on another machine.
+        String worker = api(asked)
+                .awaitDatabase(tenant, database, START_LIMIT, view -> view.hasNonNull("worker_id"))
+                .path("worker_id")
+                .asText();
         return Integer.parseInt(worker.substring(1));
     }
 

@@ -60,7 +60,7 @@ class CertificatesTest {
             GatewayCertificates.issue(directory);
             Awaitility.await("the new certificate")
                     .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptions()
+                    .ignoreExceptionsInstanceOf(SQLException.class)
                     .until(() -> {
                         gateway.connect(trusting(gateway, certificates.ca())).close();
                         return true;
@@ -87,7 +87,7 @@ class CertificatesTest {
             pair.set(pair(second));
             Awaitility.await("the new certificate")
                     .atMost(Duration.ofSeconds(60))
-                    .ignoreExceptions()
+                    .ignoreExceptionsInstanceOf(SQLException.class)
                     .until(() -> {
                         DriverManager.getConnection(url, trusting(gateway, second.ca()))
                                 .close();

@@ -48,6 +48,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +102,12 @@ class ClusterIT {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         cluster = MachineCluster.start(DevProcess.temporaryDirectory(), MachineCluster.PATIENT);
         tenant = cluster.api(1).post("/v2/tenants", "{\"name\": \"bank\"}").body();
+    }
+
+    @BeforeEach
+    void awaitHealth() {
+        HealthyCluster.await(
+                cluster::awaitAllReady, List.of(cluster.api(1), cluster.api(2), cluster.api(3)), MachineCluster.ALL);
     }
 
     /** @param gateway machines, in the order in which its clients try them */

@@ -9,6 +9,7 @@ import io.spg99.tests.fault.Figures;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ClusterNodeProcess;
 import io.spg99.tests.process.MachineCluster;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -209,7 +210,7 @@ final class MachineLosses {
             Awaitility.await("one side goes on without the other: " + parting)
                     .atMost(Limits.HANG)
                     .pollInterval(Duration.ofMillis(200))
-                    .ignoreExceptions()
+                    .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                     .untilAsserted(() -> assertEquals(allUpBut(alone), states(majority)));
             pause = Duration.between(begin, Instant.now());
             for (Ledger ledger : ledgers) {

@@ -31,7 +31,7 @@ import org.awaitility.Awaitility;
 
 /**
  * Restarts and freezes machines under a ledger on four databases. The clients use the Gateways of the other machines.
- * The limits of their pauses are checked only with {@code -Plong}, where the nodes have the default failure detector.
+ * The limits of their pauses are checked only with {@code -Plong}, because CI checks no speed.
  */
 final class PlannedWork {
 
@@ -135,6 +135,11 @@ final class PlannedWork {
                 Instant thaw = Instant.now().plus(FREEZE);
                 try {
                     awaitProgress();
+                    for (int other : others(machine)) {
+                        Awaitility.await("the API of db" + other + " has the database on a machine that runs")
+                                .atMost(Limits.HANG)
+                                .until(() -> cluster.writersMachine(other, DATABASES.getFirst()) != machine);
+                    }
                     Awaitility.await()
                             .atMost(FREEZE.multipliedBy(2))
                             .until(() -> Instant.now().isAfter(thaw));

@@ -8,6 +8,7 @@ import io.spg99.testing.rules.Rounds;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -66,7 +67,7 @@ final class ProblemViews {
         browser.see("h1", "Cluster");
         Awaitility.await("Prometheus scrapes all nodes")
                 .atMost(Limits.HANG)
-                .ignoreExceptions()
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> prometheus.scraped() == ThreeMachines.ALL.size());
     }
 

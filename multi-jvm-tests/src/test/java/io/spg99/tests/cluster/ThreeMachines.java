@@ -27,10 +27,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -56,10 +58,28 @@ final class ThreeMachines implements AutoCloseable {
     private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
     private static final Duration CLIENTS_PAUSE = Duration.ofMillis(50);
 
+    /** How late a node's heartbeats may be. */
+    enum FailureDetector {
+        SHIPPED(""),
+        PATIENT("pekko.cluster.failure-detector.acceptable-heartbeat-pause = 4s");
+
+        private final String setting;
+
+        FailureDetector(String setting) {
+            this.setting = setting;
+        }
+    }
+
     private final Path directory;
     private final Optional<InstalledPackage> installed;
     private final Machines machines;
-    private final String settings;
+
+    /** What an empty machine is configured with. */
+    private final FailureDetector detector;
+
+    /** The machines whose node was last started with the patient failure detector. */
+    private final Set<Integer> patient = new HashSet<>();
+
     private final Map<Integer, Process> nodes = new HashMap<>();
     private final Map<Integer, ApiClient> apis = new HashMap<>();
     private final Map<String, String> trusted = new HashMap<>();
@@ -67,26 +87,22 @@ final class ThreeMachines implements AutoCloseable {
     private String key = "";
     private Optional<PrintedDsn> dsn = Optional.empty();
 
-    private ThreeMachines(Path directory, Optional<InstalledPackage> installed, Machines machines, String settings) {
+    private ThreeMachines(Path directory, Optional<InstalledPackage> installed, Machines machines, FailureDetector detector) {
         this.directory = directory;
         this.installed = installed;
         this.machines = machines;
-        this.settings = settings;
+        this.detector = detector;
     }
 
-    /**
-     * Types the manual's commands, and returns when all nodes are ready.
-     *
-     * @param settings lines of HOCON for every node
-     */
-    static ThreeMachines setUp(String settings) throws Exception {
+    /** Types the manual's commands, and returns when all nodes are ready. */
+    static ThreeMachines setUp(FailureDetector detector) throws Exception {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         Optional<InstalledPackage> installed = InstalledPackage.find();
         assumeTrue(
                 installed.isPresent() || System.getProperty("spg99.packages") == null,
                 "no package was made: it needs GNU tar");
         ThreeMachines cluster =
-                new ThreeMachines(DevProcess.temporaryDirectory(), installed, Machines.open(STORAGE), settings);
+                new ThreeMachines(DevProcess.temporaryDirectory(), installed, Machines.open(STORAGE), detector);
         try {
             cluster.followTheManual();
             return cluster;
@@ -153,7 +169,28 @@ final class ThreeMachines implements AutoCloseable {
                         address(3),
                         machine,
                         storage.map(S3Server::settings).orElse(""),
-                        settings);
+                        detector.setting);
+    }
+
+    /** Each node gets the shipped failure detector at its next start. */
+    void configureShippedFailureDetector() throws IOException {
+        for (int machine : ALL) {
+            String settings = Files.readString(config(machine));
+            Files.writeString(config(machine), settings.replace(FailureDetector.PATIENT.setting, ""));
+        }
+    }
+
+    /** Restarts all nodes with the shipped failure detector, unless they already run with it. */
+    void runWithShippedFailureDetector() throws IOException {
+        if (patient.isEmpty()) {
+            return;
+        }
+        configureShippedFailureDetector();
+        killAll();
+        for (int machine : ALL) {
+            start(machine);
+        }
+        awaitHealth();
     }
 
     static String name(int machine) {
@@ -253,6 +290,11 @@ final class ThreeMachines implements AutoCloseable {
     }
 
     private void start(int machine, String command) throws IOException {
+        if (Files.readString(config(machine)).contains(FailureDetector.PATIENT.setting)) {
+            patient.add(machine);
+        } else {
+            patient.remove(machine);
+        }
         nodes.put(machine, terminal(machine).begin(command, "node.out"));
     }
 
@@ -278,6 +320,10 @@ final class ThreeMachines implements AutoCloseable {
 
     void awaitAllReady() {
         ALL.forEach(this::awaitReady);
+    }
+
+    void awaitHealth() {
+        HealthyCluster.await(this::awaitAllReady, ALL.stream().map(this::api).toList(), ALL.size());
     }
 
     /** Sends SIGTERM to the node, and waits until it has ended by itself. */

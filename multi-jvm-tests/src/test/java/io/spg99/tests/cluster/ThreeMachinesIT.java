@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +24,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 /**
  * An operator's work on the three machines of the manual. Starts of nodes are expensive, so all steps use one cluster.
  * Each step but the last leaves it healthy, and each can run alone.
+ *
+ * <p>The machines share the processors, and a JVM that starts can delay the heartbeats of the others. Without
+ * {@code -Plong}, the first steps therefore allow a longer pause. The power failure and the frozen machine prove
+ * guarantees, so they always have the shipped failure detector.
  */
 @Slow
 @Isolated
@@ -29,14 +35,16 @@ import org.junit.jupiter.api.parallel.Isolated;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeMachinesIT {
 
-    /** The machines share the processors, and a JVM that starts can delay the heartbeats of the others. */
-    private static final String PATIENT = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 4s";
-
     private ThreeMachines cluster;
 
     @BeforeAll
     void setUp() throws Exception {
-        cluster = ThreeMachines.setUp(Rounds.all() ? "" : PATIENT);
+        cluster = ThreeMachines.setUp(Rounds.all() ? FailureDetector.SHIPPED : FailureDetector.PATIENT);
+    }
+
+    @BeforeEach
+    void awaitHealth() {
+        cluster.awaitHealth();
     }
 
     @AfterAll
@@ -69,12 +77,6 @@ class ThreeMachinesIT {
 
     @Test
     @Order(3)
-    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
-        new PlannedWork(cluster).freezeMachines();
-    }
-
-    @Test
-    @Order(4)
     void whenAMachineIsDrained_thenItsDatabasesMoveByHandoffAndSpreadAgainAfterwards() throws Exception {
         new PlannedWork(cluster).drainAndUndrain();
     }
@@ -82,33 +84,41 @@ class ThreeMachinesIT {
     @Test
     @LongRunning
     @Tag("share-6")
-    @Order(5)
+    @Order(4)
     void whenTheClusterGoesBackToThePreviousReleaseAndIsUpgraded_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster);
     }
 
     @Test
-    @Order(6)
+    @Order(5)
     void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
         new SixFaults(cluster).causeAndEnd();
     }
 
     @Test
-    @Order(7)
+    @Order(6)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(8)
+    @Order(7)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(9)
+    @Order(8)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
+        cluster.configureShippedFailureDetector();
         new PowerFailure(cluster).survive();
+    }
+
+    @Test
+    @Order(9)
+    void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
+        cluster.runWithShippedFailureDetector();
+        new PlannedWork(cluster).freezeMachines();
     }
 
     @Test

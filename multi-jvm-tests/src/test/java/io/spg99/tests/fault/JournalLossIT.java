@@ -96,7 +96,7 @@ class JournalLossIT {
     private static void strike(boolean freezes) throws IOException {
         long server = Awaitility.await()
                 .atMost(Limits.HANG)
-                .ignoreExceptions()
+                .ignoreExceptionsInstanceOf(IllegalStateException.class)
                 .until(JournalLossIT::postmaster, pid -> pid > 0);
         (freezes ? ProcessSignal.STOP : ProcessSignal.KILL).send(server);
     }
@@ -205,7 +205,7 @@ class JournalLossIT {
         Awaitility.await("another one serves")
                 .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(200))
-                .ignoreExceptions()
+                .ignoreExceptionsInstanceOf(IllegalStateException.class)
                 .until(() -> postmaster() != frozen);
         assertEquals(201, dev.api().post("/v2/tenants", "{\"name\":\"thawed\"}").status());
     }

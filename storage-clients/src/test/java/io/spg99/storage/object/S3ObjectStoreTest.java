@@ -68,7 +68,7 @@ class S3ObjectStoreTest {
         store = new S3ObjectStore(settings(port));
         Awaitility.await("the server answers")
                 .atMost(Duration.ofSeconds(90))
-                .ignoreExceptions()
+                .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     try (Socket connected = new Socket(InetAddress.getLoopbackAddress(), port)) {
                         return connected.isConnected();

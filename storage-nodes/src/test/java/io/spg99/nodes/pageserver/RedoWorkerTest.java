@@ -473,7 +473,7 @@ class RedoWorkerTest {
         Awaitility.await("redo runs")
                 .atMost(TestTimelines.PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
-                .ignoreExceptions()
+                .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> run.isDone() || Files.readAllLines(pid).size() > 3);
         Awaitility.await("some time")
                 .pollInterval(Duration.ofMillis(1))

@@ -10,6 +10,7 @@ import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.socket.FreePort;
 import io.spg99.testing.rules.LongRunning;
 import java.io.File;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -52,7 +53,7 @@ class S3RedoTest {
                     .build();
             Awaitility.await("the server answers")
                     .atMost(Duration.ofSeconds(90))
-                    .ignoreExceptions()
+                    .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> client.send(make, HttpResponse.BodyHandlers.discarding())
                                     .statusCode()
                             == 200);

@@ -27,10 +27,17 @@ public final class InstalledTools {
 
     /** Returns the class path of {@link #otherBuild}, or else of the previous release. Skips the test without either. */
     public static String previousRelease() throws IOException {
-        Path jars = otherBuild().orElse(directory("previous-release/lib"));
-        assumeTrue(
-                otherBuild().isPresent() || Files.isDirectory(jars),
-                "the previous release is not built: run .ci/install");
+        return release("previous");
+    }
+
+    /** The same for the last release with data format 2, which has neither branches nor a recovery from the bucket. */
+    public static String releaseOfFormatTwo() throws IOException {
+        return release("format-2");
+    }
+
+    private static String release(String name) throws IOException {
+        Path jars = otherBuild().orElse(directory("releases/" + name + "/lib"));
+        assumeTrue(otherBuild().isPresent() || Files.isDirectory(jars), "a release is not built: run .ci/install");
         try (Stream<Path> files = Files.list(jars)) {
             return files.map(Path::toString).sorted().collect(Collectors.joining(File.pathSeparator));
         }

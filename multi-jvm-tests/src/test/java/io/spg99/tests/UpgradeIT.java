@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A data directory goes from the previous release to this build and back. {@code ClusterIT} upgrades a cluster. */
+/** A data directory goes from an earlier release to this build and back. {@code ClusterIT} upgrades a cluster. */
 @Slow
 class UpgradeIT {
 
@@ -34,7 +34,15 @@ class UpgradeIT {
     @Test
     void givenADirectoryOfThePreviousRelease_whenThisBuildAndThenThatReleaseOpenIt_thenEveryCommitIsThere()
             throws Exception {
-        String previous = InstalledTools.previousRelease();
+        upgradeAndGoBack(InstalledTools.previousRelease());
+    }
+
+    @Test
+    void givenADirectoryOfFormatTwo_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
+        upgradeAndGoBack(InstalledTools.releaseOfFormatTwo());
+    }
+
+    private void upgradeAndGoBack(String previous) throws Exception {
         Path data = directory.resolve("data");
         Ledger stopped;
         Ledger killed;
@@ -60,9 +68,9 @@ class UpgradeIT {
     @Test
     @LongRunning
     @Tag("share-1")
-    void givenADirectoryOfThePreviousRelease_whenItIsBranchedAndRecoveredFromItsBucket_thenEveryCommitIsThere()
+    void givenADirectoryOfFormatTwo_whenItIsBranchedAndRecoveredFromItsBucket_thenEveryCommitIsThere()
             throws Exception {
-        String previous = InstalledTools.previousRelease();
+        String previous = InstalledTools.releaseOfFormatTwo();
         Path data = directory.resolve("data");
         BucketRecovery recovery = new BucketRecovery(data);
         Ledger ledger;

@@ -236,9 +236,9 @@ class ClusterIT {
 
     @Test
     @Order(3)
-    void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
-        restartAll(Optional.of(InstalledTools.previousRelease()), Set.of(GOING));
-        // The Gateways of builds before the previous release do not wait for transactions.
+    void whenAllNodesGetAnEarlierReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
+        restartAll(Optional.of(InstalledTools.releaseOfFormatTwo()), Set.of(GOING));
+        // The Gateways of still earlier builds do not wait for transactions.
         restartAll(Optional.empty(), InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
 
         ApiClient.Answer made = branch("rolling" + (restarts - 1), "upgraded");
@@ -283,7 +283,8 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
-                if (classPath.isPresent() && machine == ROLLING.getFirst()) {
+                // The release of format 2 has no branches. Another build may have them.
+                if (classPath.isPresent() && InstalledTools.otherBuild().isEmpty() && machine == ROLLING.getFirst()) {
                     ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
                     assertEquals(409, refused.status(), refused::toString);
                 }

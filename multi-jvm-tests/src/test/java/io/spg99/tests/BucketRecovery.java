@@ -104,7 +104,10 @@ record BucketRecovery(Path data) {
         try (Stream<Path> parts = Files.list(data)) {
             for (Path part : parts.filter(path -> !path.endsWith("objects")).toList()) {
                 // PostgreSQL's processes may be writing their last files.
-                Awaitility.await().atMost(Limits.HANG).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> FileTree.delete(part));
+                Awaitility.await()
+                        .atMost(Limits.HANG)
+                        .ignoreExceptionsInstanceOf(IOException.class)
+                        .untilAsserted(() -> FileTree.delete(part));
             }
         }
     }

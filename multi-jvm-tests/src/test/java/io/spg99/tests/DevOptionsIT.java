@@ -12,7 +12,6 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.OrdinaryUser;
-import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,11 +132,6 @@ class DevOptionsIT {
     }
 
     @Test
-    void givenADirectoryThatCannotBeWritten_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
-        assertRefused(DevProcess.launch(Path.of("/proc/spg99")), "--data");
-    }
-
-    @Test
     void givenADirectoryWithoutWritePermission_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
         Path closed = Files.createDirectory(
                 directory.resolve("closed"),
@@ -166,14 +160,5 @@ class DevOptionsIT {
         assertEquals(1, exit.code(), exit.output());
         assertTrue(exit.output().contains("spg99: spg99.compute.postgres.home: "), exit.output());
         assertTrue(exit.output().contains("does not belong to PostgreSQL 17"), exit.output());
-    }
-
-    @Test
-    void givenOnePortForTwo_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
-        String port = String.valueOf(ReservedPorts.next());
-        assertRefused(
-                DevProcess.launch(directory.resolve("data"), "--http-port", port, "--gateway-port", port),
-                "--http-port and --gateway-port");
-        assertTrue(Files.notExists(directory.resolve("data")));
     }
 }

@@ -24,9 +24,12 @@ record Exit(int code, String output) {
 
     /** Asserts that the process ends with exit code 1 and one line that contains {@code hint}. */
     static void assertRefused(Process process, String hint) throws IOException, InterruptedException {
-        Exit exit = of(process);
-        assertEquals(1, exit.code(), exit.output());
-        assertEquals(1, exit.output().lines().count(), exit.output());
-        assertTrue(exit.output().startsWith("spg99: ") && exit.output().contains(hint), exit.output());
+        of(process).assertRefusal(hint);
+    }
+
+    void assertRefusal(String hint) {
+        assertEquals(1, code, output);
+        assertEquals(1, output.lines().count(), output);
+        assertTrue(output.startsWith("spg99: ") && output.contains(hint), output);
     }
 }

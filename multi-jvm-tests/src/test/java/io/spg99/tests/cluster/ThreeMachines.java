@@ -87,7 +87,8 @@ final class ThreeMachines implements AutoCloseable {
     private String key = "";
     private Optional<PrintedDsn> dsn = Optional.empty();
 
-    private ThreeMachines(Path directory, Optional<InstalledPackage> installed, Machines machines, FailureDetector detector) {
+    private ThreeMachines(
+            Path directory, Optional<InstalledPackage> installed, Machines machines, FailureDetector detector) {
         this.directory = directory;
         this.installed = installed;
         this.machines = machines;

@@ -36,7 +36,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -175,7 +174,7 @@ final class ComputeRole {
                 AutoscalerSettings.from(config),
                 Clock.systemUTC(),
                 // The system database gets the timeline of the last recovery from its singleton.
-                Optional.of(history(0)),
+                history(0),
                 moves.placement());
     }
 

@@ -1,13 +1,11 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,23 +45,6 @@ final class Archiving {
 
     /** Callers are numbered from 1. */
     private static final long NO_CALLER = 0;
-
-    /**
-     * WAL that is to be archived.
-     *
-     * @param seenAt when the actor learned of this position
-     * @param completeAt it has every commit that was acknowledged before this time. It is empty for a position that
-     *     the quorum reported by itself, because the writer may have acknowledged later commits by then.
-     * @param callers the number of the last caller for which it is enough
-     * @param promised if not 0, the generation whose promises prove that {@code generation} has no further WAL
-     */
-    record Upload(
-            TimelineBase base,
-            QuorumEvent.Advanced wal,
-            Instant seenAt,
-            Optional<Instant> completeAt,
-            long callers,
-            int promised) {}
 
     /** @param then gets true if the archive has caught up, and false at the deadline */
     private record Caller(long number, Instant deadline, boolean needsProof, BiConsumer<Existing, Boolean> then) {}
@@ -115,17 +96,8 @@ final class Archiving {
         this.projection = projection;
     }
 
-    /** Returns true if no generation runs, and object storage has all WAL of the timeline. */
-    static boolean isComplete(Existing database, Measures known) {
-        return database.isAsleep()
-                && (!database.hasStarted()
-                        || known.archive()
-                                .filter(archive -> archive.generation() == database.generation())
-                                .isPresent());
-    }
-
     boolean isComplete(Existing database) {
-        return isComplete(database, storage.known(database));
+        return TimelineFacts.isFullyArchived(database, storage.known(database));
     }
 
     Optional<String> lastFailure() {
@@ -133,7 +105,7 @@ final class Archiving {
     }
 
     void onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
-        if (actor.services().history().isPresent() && advanced.end().isAfter(newestEnd(database))) {
+        if (advanced.end().isAfter(newestEnd(database))) {
             offer(new Upload(database.made().timeline(), advanced, actor.now(), Optional.empty(), NO_CALLER, 0));
             if (running.isEmpty() && !actor.timers().isActive(Timer.ARCHIVE)) {
                 actor.timers().start(Timer.ARCHIVE, INTERVAL);
@@ -175,7 +147,7 @@ final class Archiving {
             return;
         }
         callers.add(new Caller(++lastCaller, actor.now().plus(limit), needsProof, then));
-        actor.tellSelf(new Database.FromHistory(HistoryEvent.Proceed.INSTANCE));
+        actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
     }
 
     /** Uploads what the writer has committed, without waiting for the result: the actor is about to leave its node. */

@@ -5,9 +5,9 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
+import io.spg99.lifecycle.database.PoolsChild.StartingWriter;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
@@ -123,15 +123,15 @@ final class Boot {
         return true;
     }
 
-    BootAttempt attempt() {
-        return attempt;
+    /** Returns true if the compute is starting and its promises hold. */
+    boolean isStarting() {
+        return attempt instanceof BootAttempt.Starting;
     }
 
     /** Returns the starting writer, once it accepts connections. */
-    Optional<BootAttempt.Starting> accepting() {
+    Optional<StartingWriter> startingWriter() {
         return attempt instanceof BootAttempt.Starting starting
-                        && starting.accepting().isPresent()
-                ? Optional.of(starting)
+                ? starting.accepting().map(address -> new StartingWriter(address, starting.open()))
                 : Optional.empty();
     }
 
@@ -411,7 +411,7 @@ final class Boot {
 
     /** Asks the Safekeepers to follow. It is called again if the quorum actor that was asked has died. */
     void onFollowNow(Existing database) {
-        accepting().flatMap(BootAttempt.Starting::accepting).ifPresent(writer -> quorum.followWriter(database, writer));
+        startingWriter().ifPresent(writer -> quorum.followWriter(database, writer.address()));
     }
 
     private Step.Go onFollowAnswered(BootAttempt.Starting starting, Outcome<?> outcome) {
@@ -500,7 +500,7 @@ final class Boot {
 
     /** Revokes a writer that the pools know, which disconnects the clients that were let in. */
     private void revokeWriter() {
-        if (accepting().isPresent()) {
+        if (startingWriter().isPresent()) {
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
         }
     }

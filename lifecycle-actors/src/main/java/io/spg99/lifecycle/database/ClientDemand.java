@@ -106,7 +106,7 @@ final class ClientDemand {
         if (lostWithActor.equals(OptionalInt.of(leased)) && database.generation() == leased) {
             lostWithActor = OptionalInt.empty();
             if (whyMayNotWake(database).isEmpty()) {
-                actor.tellSelf(Database.Wake.INSTANCE);
+                actor.tellSelf(InternalMessage.Wake.INSTANCE);
             }
         }
     }

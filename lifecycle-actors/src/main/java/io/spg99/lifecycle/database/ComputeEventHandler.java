@@ -3,7 +3,6 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.storage.quorum.QuorumCommand;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;

@@ -62,9 +62,9 @@ final class Creation {
     Step.Go onCreateAgain(Existing database, ActorRef<DatabaseReply> replyTo) {
         return switch (database.lifecycle()) {
             case CREATING -> Step.act(() -> addCaller(replyTo));
-            case DELETING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
             case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
-                Step.reply(replyTo, status.accepted(database));
+                actor.reply(replyTo, status.accepted(database));
         };
     }
 
@@ -72,19 +72,21 @@ final class Creation {
         if (callers.size() < MAX_CALLERS) {
             callers.add(caller);
         } else {
-            caller.tell(new DatabaseReply.Unavailable(
-                    "too many requests are waiting for this database to be created: try again in a moment"));
+            actor.answer(
+                    caller,
+                    new DatabaseReply.Unavailable(
+                            "too many requests are waiting for this database to be created: try again in a moment"));
         }
     }
 
     void answerCallers(DatabaseReply reply) {
-        callers.forEach(caller -> caller.tell(reply));
+        callers.forEach(caller -> actor.answer(caller, reply));
         callers.clear();
     }
 
     /** Requests the first thing that is missing. */
     void resume(Existing database) {
-        if (Restoration.needsRecovery(database, actor.services())) {
+        if (TimelineFacts.needsRecovery(database, actor.services())) {
             return; // The recovery replaces the timeline, and then calls this method.
         }
         TimelineId timeline = SealPlans.afterRecovery(

@@ -2,16 +2,34 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.database.DatabaseState.Absent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.Answered;
+import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
+import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
+import io.spg99.lifecycle.database.InternalMessage.Elapsed;
+import io.spg99.lifecycle.database.InternalMessage.FromFreeze;
+import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
+import io.spg99.lifecycle.database.InternalMessage.FromHistory;
+import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
+import io.spg99.lifecycle.database.InternalMessage.FromQuorum;
+import io.spg99.lifecycle.database.InternalMessage.GenerationTerminated;
+import io.spg99.lifecycle.database.InternalMessage.HandoffElapsed;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.InternalMessage.Inspected;
+import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
+import io.spg99.lifecycle.database.InternalMessage.PoolsTerminated;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
+import io.spg99.lifecycle.database.InternalMessage.Projected;
+import io.spg99.lifecycle.database.InternalMessage.Queue;
+import io.spg99.lifecycle.database.InternalMessage.QuorumTerminated;
+import io.spg99.lifecycle.database.InternalMessage.Recovered;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
@@ -21,15 +39,12 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.storage.pageserver.PageserverReply;
-import io.spg99.storage.quorum.QuorumCommand;
-import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.apache.pekko.Done;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -72,8 +87,9 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * delete  DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
  * </pre>
  *
- * <p>This class has the protocol, routes each message to the part that handles it, and performs the {@link Step} that
- * the part returns. Each part owns the state that it does not persist. {@link #makeParts} lists them.
+ * <p>This class routes each message to the part that handles it, and performs the {@link Step} that the part returns.
+ * Each part owns the state that it does not persist. {@link #makeParts} lists them. The commands of other actors are
+ * nested here, because their class names travel between nodes. The rest of the protocol is {@link InternalMessage}.
  *
  * <p>Children are watched. A dead generation counts as ended; pools and quorum are spawned again after a moment. While
  * the journal is unavailable, this actor waits and its children go on. If the journal refuses an event, the actor
@@ -81,14 +97,30 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  */
 public final class Database extends EventSourcedBehavior<Database.Command, DatabaseEvent, DatabaseState> {
 
-    public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Database");
+    public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, JournalChoice.ENTITY_TYPE);
 
-    public sealed interface Command {}
+    public sealed interface Command permits Request, FromGateway, Move, Leave, InternalMessage {}
+
+    /** A command that is sent once and gets exactly one answer, even if the actor stops or restarts first. */
+    public sealed interface Request extends Command {
+        ActorRef<?> replyTo();
+    }
+
+    public sealed interface LifecycleRequest extends Request {
+        @Override
+        ActorRef<DatabaseReply> replyTo();
+    }
+
+    public sealed interface HistoryRequest extends Request {
+        @Override
+        ActorRef<HistoryReply> replyTo();
+    }
 
     /** Creates the database; answered when its timeline exists. Repeating it is harmless. */
-    public record Create(DatabaseSpec spec, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Create(DatabaseSpec spec, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
 
-    public record Describe(ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Describe(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
     /**
      * Asks for the statements that the database's sessions are running, without waking it.
@@ -96,33 +128,35 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * @param cancel the id of a statement to cancel
      */
     public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo)
-            implements Command, LifecycleMessage {}
+            implements Request, LifecycleMessage {}
 
     /** Wakes the database, also out of {@code error}; answered at once. */
-    public record Start(ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Start(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
     /** Stops the writer, or cancels its start; answered at once. */
-    public record Stop(ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
     /** @param size empty to leave it as it is */
     public record Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo)
-            implements Command, LifecycleMessage {}
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** Gives the next writer another profile, and replaces one that runs by a handoff; answered at once. */
-    public record Scale(Profile profile, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Scale(Profile profile, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** @param force also while client connections are active */
-    public record Delete(boolean force, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Delete(boolean force, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
 
     /** See {@link Histories#locate}. */
-    public record Locate(Moment moment, ActorRef<HistoryReply> replyTo) implements Command, LifecycleMessage {}
+    public record Locate(Moment moment, ActorRef<HistoryReply> replyTo) implements HistoryRequest, LifecycleMessage {}
 
     /** See {@link Histories#show}. */
     public record ShowHistory(Optional<Lsn> before, int limit, ActorRef<HistoryReply> replyTo)
-            implements Command, LifecycleMessage {}
+            implements HistoryRequest, LifecycleMessage {}
 
     /** See {@link Histories#restore}. */
-    public record Restore(Copy from, ActorRef<DatabaseReply> replyTo) implements Command, LifecycleMessage {}
+    public record Restore(Copy from, ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
     /** A Gateway's lease command, which the actor passes on to the pools. */
     public record FromGateway(
@@ -154,62 +188,6 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public enum Leave implements Command {
         INSTANCE
     }
-
-    /** The journal has been read. The actor now cleans up after its previous incarnation. */
-    private enum Recovered implements Command {
-        INSTANCE
-    }
-
-    /** A client wants a writer, or a deferred wake is due. */
-    enum Wake implements Command {
-        INSTANCE
-    }
-
-    record Idle(int generation) implements Command {}
-
-    /** @param clients the number of clients that wait for a server connection */
-    record Queue(int clients) implements Command {}
-
-    record FromGeneration(GenerationEvent event) implements Command {}
-
-    record FromQuorum(QuorumEvent event) implements Command {}
-
-    record FromPageserver(PageserverReply reply) implements Command {}
-
-    record FromHistory(HistoryEvent event) implements Command {}
-
-    record FromFreeze(FreezeEvent event) implements Command {}
-
-    /** A handoff or a deferred stop may have a step to take. */
-    enum Proceed implements Command {
-        INSTANCE
-    }
-
-    record HandoffElapsed(Handoff.Timer timer) implements Command {}
-
-    record GenerationTerminated(int generation) implements Command {}
-
-    record PoolsTerminated(ActorRef<PoolsCommand> dead) implements Command {}
-
-    record QuorumTerminated(ActorRef<QuorumCommand> dead) implements Command {}
-
-    /** The answer to request number {@code request}, or the failure to get one in time. */
-    record Answered<T>(long request, Outcome<T> outcome) implements Command {}
-
-    record Projected(Outcome<Done> outcome) implements Command {}
-
-    record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
-            implements Command {}
-
-    record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
-            implements Command {}
-
-    /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */
-    record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements Command {}
-
-    record PassivationInspected(Optional<PoolsEvent.Activity> activity) implements Command {}
-
-    record Elapsed(Timer timer) implements Command {}
 
     private final ActorRef<ClusterSharding.ShardCommand> shard;
     private final DatabaseContext actor;
@@ -272,13 +250,16 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private static Behavior<Command> create(
             String id, JournalChoice journal, ActorRef<ClusterSharding.ShardCommand> shard, DatabaseServices services) {
-        return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new Database(context, timers, id, journal, shard, services)));
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            OpenRequests open = new OpenRequests();
+            return open.around(new Database(context, timers, open, id, journal, shard, services));
+        }));
     }
 
     private Database(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
+            OpenRequests open,
             String id,
             JournalChoice journal,
             ActorRef<ClusterSharding.ShardCommand> shard,
@@ -294,6 +275,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 context,
                 new DatabaseTimers(context, timers),
                 new DatabaseLog(id, context::getLog),
+                open,
                 services,
                 timings);
         this.journal = journal;
@@ -310,11 +292,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         ChildSpawner spawner = new ChildSpawner(actor.context());
         QuorumChild quorum = new QuorumChild(actor, spawner, requests);
         computes = new Computes(actor, spawner);
-        pools = new PoolsChild(actor, spawner, () -> boot.accepting());
+        pools = new PoolsChild(actor, spawner, () -> boot.startingWriter());
         SleepMaintenance maintenance = new SleepMaintenance(actor, computes);
         demand = new ClientDemand(actor, computes, pools, maintenance, meter);
         storage = new StorageProgress(actor, computes, quorum);
-        statements = new StatementMonitor(actor.id(), actor.services().catalog(), computes);
+        statements = new StatementMonitor(actor, computes);
         MoveRequest moveRequest = new MoveRequest(actor);
         handoff = new Handoff(actor, computes, pools, quorum, moveRequest);
         moving = new Moving(actor, moveRequest, computes, handoff, demand, storage);
@@ -349,13 +331,31 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);
         removal = new Removal(
-                actor, requests, computes, pools, quorum, demand, handoff, boot, status, creation, disposal, archiving);
-        restoration = new Restoration(
-                actor, pools, quorum, storage, boot, status, stopping, creation, archiving, disposal, meter);
+                actor,
+                requests,
+                computes,
+                pools,
+                quorum,
+                demand,
+                handoff,
+                boot,
+                status,
+                creation,
+                disposal,
+                archiving::uploadEnded);
+        TimelineSwitch timelineSwitch = new TimelineSwitch(actor, pools, storage, disposal, creation, () -> {
+            boot.forgetTimeline();
+            quorum.stop();
+            storage.forget();
+            archiving.forget();
+            meter.forgetTimeline();
+        });
+        restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch);
         questions = new HistoryQuestions(actor, storage, archiving);
         historyEvents = new HistoryEventHandler(
                 actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, removal, disposal));
-        waking = new Waking(actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration);
+        waking = new Waking(
+                actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, pools, handoff, status);
         computeEvents = new ComputeEventHandler(
                 actor,
@@ -418,23 +418,40 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public SignalHandler<DatabaseState> signalHandler() {
         return newSignalHandlerBuilder()
                 .onSignal(RecoveryCompleted.instance(), state -> onRecoveryCompleted())
-                .onSignal(PreRestart.instance(), state -> lag.clear())
+                .onSignal(PreRestart.instance(), this::onPreRestart)
                 .onSignal(PostStop.instance(), this::onPostStop)
                 .build();
     }
 
+    private void onPreRestart(DatabaseState state) {
+        lag.clear();
+        actor.openRequests().takeBegun().forEach(request -> answerAtOnce(state, request));
+        recovered = false;
+    }
+
+    /** Before the end of the recovery, {@code state} is incomplete. {@link OpenRequests} then refuses the requests. */
     private void onPostStop(DatabaseState state) {
         lag.clear();
-        status.onActorStopped(state);
-        if (state instanceof Existing database) {
-            historyEvents.onActorStopped(database);
+        if (recovered) {
+            actor.openRequests().takeAll().forEach(request -> answerAtOnce(state, request));
+        }
+    }
+
+    /** Answers a request that the actor cannot finish. A request that only reads gets what is known already. */
+    private void answerAtOnce(DatabaseState state, Request request) {
+        if (request instanceof Describe describe && state instanceof Existing) {
+            describe.replyTo().tell(status.describe(state));
+        } else if (request instanceof ShowHistory show && state instanceof Existing database) {
+            CompletionStage<Void> unused =
+                    questions.listArchived(database, show).thenAccept(show.replyTo()::tell);
+        } else {
+            OpenRequests.refuse(request);
         }
     }
 
     /** Starts from fresh parts: after a journal failure this object lives on, but its children and timers do not. */
     private void onRecoveryCompleted() {
         makeParts();
-        recovered = false;
         actor.timers().cancelAll();
         actor.tellSelf(Recovered.INSTANCE);
     }
@@ -447,6 +464,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     }
 
     private Effect<DatabaseEvent, DatabaseState> handle(DatabaseState state, Command command) {
+        if (command instanceof Request request && !actor.openRequests().begin(request)) {
+            return ignoreStale(request);
+        }
         return switch (state) {
             case Absent absent -> onWithoutDatabase(absent, command);
             case Gone gone -> onWithoutDatabase(gone, command);
@@ -466,13 +486,13 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         ? onDeleteBeforeCreate(delete)
                         : answer(delete.replyTo(), new DatabaseReply.NotFound());
             case Describe describe -> answer(describe.replyTo(), new DatabaseReply.NotFound());
-            case Look look -> runNow(() -> look.replyTo().tell(StatementsSeen.ASLEEP));
+            case Look look -> answer(look.replyTo(), StatementsSeen.ASLEEP);
             case Start start -> answer(start.replyTo(), new DatabaseReply.NotFound());
             case Stop stop -> answer(stop.replyTo(), new DatabaseReply.NotFound());
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
-            case Locate locate -> runNow(() -> locate.replyTo().tell(new HistoryReply.NotFound()));
-            case ShowHistory show -> runNow(() -> show.replyTo().tell(new HistoryReply.NotFound()));
+            case Locate locate -> answer(locate.replyTo(), new HistoryReply.NotFound());
+            case ShowHistory show -> answer(show.replyTo(), new HistoryReply.NotFound());
             case Restore restore -> answer(restore.replyTo(), new DatabaseReply.NotFound());
             case Inspected inspected -> runNow(() -> status.onInspected(nothing, inspected));
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
@@ -555,7 +575,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 .thenRun((DatabaseState state) -> {
                     // If this fails, the Reconciler finds the row.
                     requests.ask(() -> actor.services().catalog().remove(actor.id()));
-                    delete.replyTo().tell(new DatabaseReply.NotFound());
+                    actor.answer(delete.replyTo(), new DatabaseReply.NotFound());
                     passivation.passivate();
                 });
     }
@@ -742,8 +762,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         });
     }
 
-    private Effect<DatabaseEvent, DatabaseState> answer(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
-        return runNow(() -> replyTo.tell(reply));
+    private <R> Effect<DatabaseEvent, DatabaseState> answer(ActorRef<R> replyTo, R reply) {
+        return runNow(() -> actor.answer(replyTo, reply));
     }
 
     private Effect<DatabaseEvent, DatabaseState> runNow(Runnable action) {

@@ -6,10 +6,11 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * What every part of one Database actor needs: its identity, timers, log and services. It has no mutable state.
+ * What every part of one Database actor needs: its identity, timers, log, open requests and services.
  *
  * @param timings are to be used instead of those in {@code services}, because the system database has shorter ones
  */
@@ -18,6 +19,7 @@ record DatabaseContext(
         ActorContext<Command> context,
         DatabaseTimers timers,
         DatabaseLog log,
+        OpenRequests openRequests,
         DatabaseServices services,
         DatabaseTimings timings) {
 
@@ -25,16 +27,25 @@ record DatabaseContext(
         return services.clock().instant();
     }
 
-    /** Only for work that exists because the services have a history. */
     TimelineHistories histories() {
-        return services.history().orElseThrow().timelines();
+        return services.historyServices().timelines();
     }
 
     /** Sends the actor the outcome of a request, as the message that {@code event} makes of it. */
     <T> void pipe(Supplier<CompletionStage<T>> request, Function<Outcome<T>, HistoryEvent> event) {
         context.pipeToSelf(
                 Outcome.attempt(request),
-                (value, failure) -> new Database.FromHistory(event.apply(Outcome.of(value, failure))));
+                (value, failure) -> new InternalMessage.FromHistory(event.apply(Outcome.of(value, failure))));
+    }
+
+    /** Answers a {@link Database.Request}. Any thread may call this. */
+    <R> void answer(ActorRef<R> replyTo, R reply) {
+        openRequests.answer(replyTo, reply);
+    }
+
+    /** Returns the step that only answers a request. */
+    Step.Go reply(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
+        return Step.act(() -> answer(replyTo, reply));
     }
 
     void tellSelf(Command command) {

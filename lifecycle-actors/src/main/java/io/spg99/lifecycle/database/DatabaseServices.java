@@ -20,13 +20,13 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /**
- * All that Database actors of one node need from the world.
+ * The services and settings that the Database actors of one node use.
  *
  * @param quorum     the WAL quorum of one timeline
- * @param generation one run of a compute; must leave no process behind when its actor is stopped, however that comes
- * @param pools      who uses the database
- * @param pageservers who makes the snapshots
- * @param profiles   what the names of sizes stand for
+ * @param generation one run of a compute; it must leave no process behind, however its actor is stopped
+ * @param pools      tracks the Gateways that use the database
+ * @param pageservers finds the Pageserver that makes a timeline's snapshots
+ * @param profiles   gives the resources of each profile
  * @param enforced   whether cgroups enforce the CPU and memory of a profile
  * @param workerId   name of this node, as users see it
  * @param relocation finds generations on other nodes
@@ -48,10 +48,10 @@ public record DatabaseServices(
         HandoffTimings handoffTimings,
         AutoscalerSettings autoscaler,
         Clock clock,
-        Optional<HistoryServices> history,
+        HistoryServices historyServices,
         Relocation relocation) {
 
-    /** For actors that neither archive nor restore. */
+    /** A released constructor. Its actors can neither archive nor restore: see {@link HistoryServices#none}. */
     public DatabaseServices(
             Function<TimelineBase, Behavior<QuorumCommand>> quorum,
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
@@ -86,11 +86,57 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                Optional.empty(),
+                HistoryServices.none(),
                 Relocation.NONE);
     }
 
-    /** The same for a database that is in no catalog, and whose starts and usage are counted elsewhere. */
+    /** A released constructor, from the time when the history was optional. */
+    public DatabaseServices(
+            Function<TimelineBase, Behavior<QuorumCommand>> quorum,
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
+            Function<ActorRef<PoolsEvent>, Behavior<PoolsCommand>> pools,
+            TimelineStore timelines,
+            PageserverDirectory pageservers,
+            DatabaseCatalog catalog,
+            ColdStarts coldStarts,
+            HandoffMetrics handoffs,
+            Meter meter,
+            Function<Profile, io.spg99.compute.generation.Profile> profiles,
+            boolean enforced,
+            String workerId,
+            DatabaseTimings timings,
+            HandoffTimings handoffTimings,
+            AutoscalerSettings autoscaler,
+            Clock clock,
+            Optional<HistoryServices> history,
+            Relocation relocation) {
+        this(
+                quorum,
+                generation,
+                pools,
+                timelines,
+                pageservers,
+                catalog,
+                coldStarts,
+                handoffs,
+                meter,
+                profiles,
+                enforced,
+                workerId,
+                timings,
+                handoffTimings,
+                autoscaler,
+                clock,
+                history.orElseGet(HistoryServices::none),
+                relocation);
+    }
+
+    /** A released accessor. The result is never empty. */
+    public Optional<HistoryServices> history() {
+        return Optional.of(historyServices);
+    }
+
+    /** Returns these services with another catalog, and with other counters of starts and usage. */
     public DatabaseServices with(DatabaseCatalog otherCatalog, ColdStarts otherStarts, Meter otherMeter) {
         return new DatabaseServices(
                 quorum,
@@ -109,7 +155,7 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                history,
+                historyServices,
                 relocation);
     }
 
@@ -131,12 +177,12 @@ public record DatabaseServices(
                 handoffTimings,
                 autoscaler,
                 clock,
-                Optional.of(otherHistory),
+                otherHistory,
                 relocation);
     }
 
     /** Returns how often the platform was recovered from its bucket. */
     int recovery() {
-        return history.map(HistoryServices::recovery).orElse(0);
+        return historyServices.recovery();
     }
 }

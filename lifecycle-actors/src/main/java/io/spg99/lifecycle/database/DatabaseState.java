@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
@@ -134,6 +135,7 @@ sealed interface DatabaseState extends LifecycleMessage {
         }
 
         /** Returns true if the database is in {@code stopped} or {@code error}, where no generation runs or starts. */
+        @JsonIgnore
         boolean isAsleep() {
             return lifecycle == Lifecycle.STOPPED || lifecycle == Lifecycle.ERROR;
         }

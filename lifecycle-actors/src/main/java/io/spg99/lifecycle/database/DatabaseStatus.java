@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.gateway.pool.PoolsEvent;
-import io.spg99.lifecycle.database.Database.Inspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Inspected;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -10,8 +10,6 @@ import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -31,9 +29,6 @@ final class DatabaseStatus {
     private final StorageProgress storage;
     private final Autoscaling autoscaling;
     private final LongSupplier sequenceNumber;
-
-    /** The callers whose {@link Inspected} has not arrived yet. Each waits at most for the activity timeout. */
-    private final List<ActorRef<DatabaseReply>> callers = new ArrayList<>();
 
     /** The number of client connections, as the pools last reported it. */
     private int connections;
@@ -62,7 +57,6 @@ final class DatabaseStatus {
 
     /** Asks the pools and the quorum for current values. {@link #onInspected} then replies. */
     void onDescribe(ActorRef<DatabaseReply> replyTo) {
-        callers.add(replyTo);
         CompletionStage<Optional<Lsn>> end = quorum.position();
         actor.context()
                 .pipeToSelf(
@@ -73,18 +67,13 @@ final class DatabaseStatus {
     }
 
     void onInspected(DatabaseState state, Inspected inspected) {
-        callers.remove(inspected.replyTo());
         connections = inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
         inspected.end().ifPresent(storage::onWalEnd);
-        inspected.replyTo().tell(describe(state));
+        actor.answer(inspected.replyTo(), describe(state));
     }
 
-    /** Answers the waiting callers with the last known values. Sharding does not repeat their requests. */
-    void onActorStopped(DatabaseState state) {
-        callers.forEach(caller -> caller.tell(describe(state)));
-    }
-
-    private DatabaseReply describe(DatabaseState state) {
+    /** Describes the database with the last known values. */
+    DatabaseReply describe(DatabaseState state) {
         return state instanceof Existing database
                 ? new DatabaseReply.Described(view(database))
                 : new DatabaseReply.NotFound();
@@ -96,7 +85,7 @@ final class DatabaseStatus {
 
     /** Returns {@code step}, followed by the reply that the request was accepted, with the state after the step. */
     Step.Go acceptAfter(Step.Go step, ActorRef<DatabaseReply> replyTo) {
-        return step.andThen(state -> replyTo.tell(accepted(state)));
+        return step.andThen(state -> actor.answer(replyTo, accepted(state)));
     }
 
     DatabaseView view(Existing database) {
@@ -122,8 +111,8 @@ final class DatabaseStatus {
         Measures known = storage.known(database);
         HistoryPlan plan = new HistoryPlan(database, known);
         Optional<Source> parent = database.spec().from().map(Copy::source);
-        boolean restoring = Restoration.isUnderWay(database, actor.services());
-        boolean complete = Archiving.isComplete(database, known);
+        boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
+        boolean complete = TimelineFacts.isFullyArchived(database, known);
         boolean hasWork = restoring || (database.isAsleep() && !complete);
         return new HistoryView(
                 parent.map(Source::databaseName),

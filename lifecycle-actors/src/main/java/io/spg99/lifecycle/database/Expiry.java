@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.storage.history.Retained;
@@ -64,7 +63,8 @@ final class Expiry {
     void proceed(Existing database) {
         HistoryPlan plan = plan(database);
         Instant now = actor.now();
-        boolean may = database.lifecycle() != Lifecycle.CREATING && !Restoration.isUnderWay(database, actor.services());
+        boolean may = database.lifecycle() != Lifecycle.CREATING
+                && !TimelineFacts.isBeingReplaced(database, actor.services());
         Optional<Instant> former =
                 plan.formerDueAt().filter(due -> may && !deletingFormer).map(due -> later(due, formerPause));
         Optional<Instant> trim =

@@ -3,9 +3,8 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.DemandInspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -6,8 +6,8 @@ import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CooldownEnded;
@@ -74,16 +74,6 @@ final class Handoff {
         DONE
     }
 
-    enum Timer {
-        PREPARE,
-        ANSWER,
-        RETRY,
-        DRAIN,
-        STOP,
-        SWITCH,
-        COOLDOWN
-    }
-
     private final DatabaseContext actor;
     private final Computes computes;
     private final PoolsChild pools;
@@ -113,7 +103,7 @@ final class Handoff {
     /** The writer was asked to prepare for the coming freeze. */
     private boolean readying;
 
-    /** {@link Timer#RETRY} is running. */
+    /** {@link HandoffTimer#RETRY} is running. */
     private boolean waiting;
 
     /** The number of freezes in a row that were postponed. */
@@ -172,7 +162,7 @@ final class Handoff {
         following = false;
         configured = OptionalInt.empty();
         awaitsQuorum = false;
-        for (Timer timer : Timer.values()) {
+        for (HandoffTimer timer : HandoffTimer.values()) {
             actor.timers().cancel(timer);
         }
         waiting = false;
@@ -191,7 +181,7 @@ final class Handoff {
         failures = 0;
         freezes = 0;
         if (waiting) {
-            actor.timers().cancel(Timer.RETRY);
+            actor.timers().cancel(HandoffTimer.RETRY);
             waiting = false;
         }
     }
@@ -232,7 +222,7 @@ final class Handoff {
                 state -> {
                     computes.tellWriter(GenerationCommand.ShareHot.INSTANCE);
                     computes.spawnCandidate(state, generation, failures);
-                    actor.timers().start(Timer.PREPARE, timings.prepareLimit());
+                    actor.timers().start(HandoffTimer.PREPARE, timings.prepareLimit());
                     recoverCandidate();
                 },
                 new HandoffStarted(generation, database.chosenProfile(), actor.now()));
@@ -286,8 +276,8 @@ final class Handoff {
         }
         readying = true;
         return Step.act(() -> {
-            actor.timers().cancel(Timer.PREPARE);
-            actor.timers().start(Timer.ANSWER, timings.answerLimit());
+            actor.timers().cancel(HandoffTimer.PREPARE);
+            actor.timers().start(HandoffTimer.ANSWER, timings.answerLimit());
             computes.tellWriter(GenerationCommand.PrepareHandOver.INSTANCE);
         });
     }
@@ -316,7 +306,7 @@ final class Handoff {
             return Step.NOTHING;
         }
         readying = false;
-        actor.timers().cancel(Timer.ANSWER);
+        actor.timers().cancel(HandoffTimer.ANSWER);
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
         if (oldest.isPresent() && !move.isUrgent(database.generation())) {
@@ -330,7 +320,7 @@ final class Handoff {
             departure = Departure.AWAITED;
             return Step.NOTHING;
         }
-        return freeze(forMove ? Stopping.LEAVE_DRAIN : timings.drainLimit());
+        return freeze(forMove ? MoveRequest.LEAVE_DRAIN : timings.drainLimit());
     }
 
     /** Returns true if the handoff continues when sharding tells the actor to leave. */
@@ -340,7 +330,7 @@ final class Handoff {
 
     Step onLeave() {
         departure = Departure.BEGUN;
-        return freeze(Stopping.LEAVE_DRAIN);
+        return freeze(MoveRequest.LEAVE_DRAIN);
     }
 
     /** Returns true if the actor may stop, because the rest of the handoff is up to its next incarnation. */
@@ -359,7 +349,7 @@ final class Handoff {
                 state -> {
                     mark = actor.now();
                     frozenSince = mark;
-                    actor.timers().start(Timer.DRAIN, drainLimit);
+                    actor.timers().start(HandoffTimer.DRAIN, drainLimit);
                     actor.tellSelf(Proceed.INSTANCE);
                     pools.freeze(state, timings.freezeLimit());
                 },
@@ -383,7 +373,7 @@ final class Handoff {
 
     /** @param drained false if sessions still use the writer; a clean shutdown ends them before it saves the sequences */
     private Step stopWriter(ScaleState state, boolean drained) {
-        actor.timers().cancel(Timer.DRAIN);
+        actor.timers().cancel(HandoffTimer.DRAIN);
         phase("drain");
         List<DatabaseEvent> events = new ArrayList<>();
         if (state == ScaleState.FREEZING) {
@@ -397,11 +387,11 @@ final class Handoff {
         return new Step.Go(
                 drained ? "no transaction is running" : "the move cannot wait for the open transactions",
                 events,
-                after -> actor.timers().start(Timer.STOP, timings.stopLimit()));
+                after -> actor.timers().start(HandoffTimer.STOP, timings.stopLimit()));
     }
 
     private Step postpone(String reason) {
-        actor.timers().cancel(Timer.DRAIN);
+        actor.timers().cancel(HandoffTimer.DRAIN);
         readying = false;
         waiting = true;
         freezes++;
@@ -410,7 +400,7 @@ final class Handoff {
         return Step.go(
                 reason,
                 state -> {
-                    actor.timers().start(Timer.RETRY, wait);
+                    actor.timers().start(HandoffTimer.RETRY, wait);
                     pools.tell(PoolsCommand.Resume.INSTANCE);
                 },
                 new HandoffPostponed(reason, actor.now()));
@@ -425,7 +415,7 @@ final class Handoff {
                 state -> {
                     computes.abandonCandidate();
                     pools.tell(PoolsCommand.Resume.INSTANCE);
-                    actor.timers().start(Timer.RETRY, wait);
+                    actor.timers().start(HandoffTimer.RETRY, wait);
                 },
                 new HandoffAbandoned(reason, actor.now()));
     }
@@ -467,7 +457,7 @@ final class Handoff {
         if (database.scaleState() != ScaleState.STOPPING_OLD) {
             return Step.NOTHING;
         }
-        actor.timers().cancel(Timer.STOP);
+        actor.timers().cancel(HandoffTimer.STOP);
         if (departure != Departure.NONE) {
             departure = Departure.DONE;
             return Step.act(() -> actor.tellSelf(Database.Leave.INSTANCE));
@@ -478,7 +468,7 @@ final class Handoff {
         quorum.prepare(database, database.scaling().candidate());
         return Step.go(
                 "the old writer has flushed its WAL to the quorum or has stopped",
-                state -> actor.timers().start(Timer.SWITCH, timings.switchLimit()),
+                state -> actor.timers().start(HandoffTimer.SWITCH, timings.switchLimit()),
                 new CandidateStarting(actor.now()));
     }
 
@@ -537,7 +527,7 @@ final class Handoff {
         return Step.go(
                 "the candidate is configured and the Safekeepers stream its WAL",
                 state -> {
-                    actor.timers().cancel(Timer.SWITCH);
+                    actor.timers().cancel(HandoffTimer.SWITCH);
                     computes.promoteCandidate();
                     phase("switch");
                     metrics.completed(phases);
@@ -562,13 +552,13 @@ final class Handoff {
     private Step complete() {
         return Step.go(
                 "the Gateways were given the new writer",
-                state -> actor.timers().start(Timer.COOLDOWN, timings.cooldown()),
+                state -> actor.timers().start(HandoffTimer.COOLDOWN, timings.cooldown()),
                 new HandoffCompleted(actor.now()));
     }
 
     // ---- time ----------------------------------------------------------------------------------------------------
 
-    Step onTimer(Existing database, Timer timer) {
+    Step onTimer(Existing database, HandoffTimer timer) {
         ScaleState state = database.scaleState();
         return switch (timer) {
             case PREPARE ->
@@ -584,7 +574,7 @@ final class Handoff {
                 waiting = false;
                 if (state == ScaleState.PREPARING) {
                     // The candidate may have fallen behind meanwhile.
-                    actor.timers().start(Timer.PREPARE, timings.prepareLimit());
+                    actor.timers().start(HandoffTimer.PREPARE, timings.prepareLimit());
                 }
                 yield proceed(database);
             }
@@ -614,7 +604,7 @@ final class Handoff {
     }
 
     private Step endCooldown() {
-        actor.timers().cancel(Timer.COOLDOWN);
+        actor.timers().cancel(HandoffTimer.COOLDOWN);
         return Step.go(
                 "the cooldown has ended", after -> actor.tellSelf(Proceed.INSTANCE), new CooldownEnded(actor.now()));
     }

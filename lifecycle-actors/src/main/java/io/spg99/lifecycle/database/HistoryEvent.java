@@ -22,7 +22,7 @@ sealed interface HistoryEvent {
     record Confirmed(long callers, Instant at, Outcome<Optional<QuorumEvent.Advanced>> outcome)
             implements HistoryEvent {}
 
-    record Archived(Archiving.Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
+    record Archived(Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
 
     record SealEnded(TimelineId timeline, Outcome<HistoryAnswer.OfSeal> outcome) implements HistoryEvent {}
 

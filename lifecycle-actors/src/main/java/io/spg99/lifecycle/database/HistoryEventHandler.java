@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import java.util.Optional;
 
 /**
@@ -27,9 +26,7 @@ final class HistoryEventHandler {
 
     /** Lets the parts look at the state after the current message. */
     void proceedLater() {
-        if (actor.services().history().isPresent()) {
-            actor.tellSelf(new Database.FromHistory(HistoryEvent.Proceed.INSTANCE));
-        }
+        actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
     }
 
     Step.Go onEvent(Existing database, HistoryEvent event) {
@@ -69,7 +66,7 @@ final class HistoryEventHandler {
     }
 
     private boolean hasQuorum(Existing database) {
-        return database.lifecycle() != Lifecycle.CREATING && !Restoration.needsRecovery(database, actor.services());
+        return database.lifecycle() != Lifecycle.CREATING && !TimelineFacts.needsRecovery(database, actor.services());
     }
 
     Step.Go onElapsed(Existing database, Timer timer) {
@@ -89,20 +86,13 @@ final class HistoryEventHandler {
 
     /** The next incarnation of the actor continues a restore. */
     void onLeave(Existing database) {
-        if (actor.services().history().isPresent()) {
-            restoration.answer(database);
-            archiving.flush(database);
-        }
+        restoration.answer(database);
+        archiving.flush(database);
     }
 
     /** Returns true if the actor, which could now stop, stays to archive the last WAL of its writer. */
     boolean staysToArchive(Existing database) {
-        return actor.services().history().isPresent() && archiving.finish(database);
-    }
-
-    /** Sharding does not repeat the requests of the callers that wait for the archive. */
-    void onActorStopped(Existing database) {
-        archiving.giveUp(database);
+        return archiving.finish(database);
     }
 
     private void onDeleting(Existing database) {

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.model.Moment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Answers where a moment is in a database's history, and what that history holds. Neither wakes the database. */
@@ -32,22 +33,20 @@ final class HistoryQuestions {
 
     void onLocate(Existing database, Database.Locate locate) {
         Optional<HistoryReply> refusal = refusal(database)
-                .or(() -> actor.services()
-                        .history()
-                        .flatMap(history -> history.whyNoSeals().get())
-                        .map(HistoryReply.Conflict::new));
+                .or(() -> actor.services().historyServices().whyNoSeals().get().map(HistoryReply.Conflict::new));
         if (refusal.isPresent()) {
-            locate.replyTo().tell(refusal.get());
+            actor.answer(locate.replyTo(), refusal.get());
         } else if (isArchived(database, locate.moment())) {
-            locate.replyTo().tell(locate(database, locate.moment(), actor.now()));
+            actor.answer(locate.replyTo(), locate(database, locate.moment(), actor.now()));
         } else {
             Instant asked = actor.now();
             archiving.catchUp(
                     database,
                     LOCATE_LIMIT,
                     true,
-                    (state, caughtUp) -> locate.replyTo()
-                            .tell(refusal(state)
+                    (state, caughtUp) -> actor.answer(
+                            locate.replyTo(),
+                            refusal(state)
                                     .orElseGet(
                                             () -> caughtUp ? locate(state, locate.moment(), asked) : notArchived())));
         }
@@ -81,38 +80,41 @@ final class HistoryQuestions {
     void onShow(Existing database, Database.ShowHistory show) {
         Optional<HistoryReply> refusal = refusal(database);
         if (refusal.isPresent()) {
-            show.replyTo().tell(refusal.get());
+            actor.answer(show.replyTo(), refusal.get());
             return;
         }
         Instant asked = actor.now();
         // After a recovery, the answer must wait for the seal: only that tells where the archive ends.
-        Duration limit = Restoration.needsRecovery(database, actor.services()) ? LOCATE_LIMIT : SHOW_LIMIT;
-        archiving.catchUp(
-                database,
-                limit,
-                false,
-                (state, caughtUp) ->
-                        refusal(state).ifPresentOrElse(show.replyTo()::tell, () -> show(state, show, caughtUp, asked)));
+        Duration limit = TimelineFacts.needsRecovery(database, actor.services()) ? LOCATE_LIMIT : SHOW_LIMIT;
+        archiving.catchUp(database, limit, false, (state, caughtUp) -> {
+            CompletionStage<Void> unused =
+                    list(state, show, caughtUp, asked).thenAccept(reply -> actor.answer(show.replyTo(), reply));
+        });
     }
 
-    private void show(Existing database, Database.ShowHistory show, boolean caughtUp, Instant asked) {
+    /** Lists the history that is archived already. The result never fails, and does not need the actor. */
+    CompletionStage<HistoryReply> listArchived(Existing database, Database.ShowHistory show) {
+        return list(database, show, false, actor.now());
+    }
+
+    private CompletionStage<HistoryReply> list(
+            Existing database, Database.ShowHistory show, boolean caughtUp, Instant asked) {
+        Optional<HistoryReply> refusal = refusal(database);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedStage(refusal.get());
+        }
         Measures known = storage.known(database);
         Instant latest = caughtUp ? asked : Window.archivedAt(database, known);
         Window window = Window.of(database, known, asked, latest);
-        CompletionStage<Void> unused = new HistoryListing(
-                        actor.histories(), database, window, show.before(), show.limit())
+        return new HistoryListing(actor.histories(), database, window, show.before(), show.limit())
                 .read()
                 .handle((history, failure) -> history != null
                         ? new HistoryReply.Shown(history)
                         : new HistoryReply.Unavailable(
-                                "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure))))
-                .thenAccept(show.replyTo()::tell);
+                                "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure))));
     }
 
     private Optional<HistoryReply> refusal(Existing database) {
-        if (actor.services().history().isEmpty()) {
-            return Optional.of(new HistoryReply.Conflict("this platform keeps no history"));
-        }
         if (database.lifecycle() == Lifecycle.DELETING) {
             return Optional.of(new HistoryReply.Conflict("the database is being deleted"));
         }

@@ -18,4 +18,9 @@ public record HistoryServices(
     public HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {
         this(timelines, recovery, whyNoSeals, StorageLags.unbound());
     }
+
+    /** Returns services that refuse every request, as if no Pageserver could ever be reached. */
+    static HistoryServices none() {
+        return new HistoryServices(new NoHistories(), 0, () -> Optional.of(NoHistories.REASON));
+    }
 }

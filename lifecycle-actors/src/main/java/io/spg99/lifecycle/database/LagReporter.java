@@ -23,7 +23,7 @@ final class LagReporter {
 
     LagReporter(DatabaseServices services) {
         this.services = services;
-        this.lags = services.history().map(HistoryServices::lags).orElseGet(StorageLags::unbound);
+        this.lags = services.historyServices().lags();
         this.gauges = lags.databaseReporter();
     }
 

@@ -7,6 +7,9 @@ import java.util.Optional;
 /** Remembers that a node wants a database's writer to move. The node repeats its request for as long as it does. */
 final class MoveRequest {
 
+    /** The time that running transactions get to finish when the database leaves its node. */
+    static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
+
     /** A request that was not repeated for this long has been withdrawn, for example by an undrain. */
     private static final Duration VALID = Duration.ofSeconds(3);
 

@@ -2,8 +2,8 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.database.Database.Movable;
 import io.spg99.lifecycle.database.Database.Move;
-import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
 
 /** Answers a node that wants to move a database away, and starts the handoff that the move needs. */
 final class Moving {
@@ -50,12 +50,14 @@ final class Moving {
     }
 
     private boolean isMovable(Existing database, Move move) {
-        boolean restoring = Restoration.isUnderWay(database, actor.services());
+        boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
         boolean resting = database.isAsleep() && !demand.isWakeDeferred() && !restoring;
         return switch (move.kind()) {
             // No actor replaces this one before the next request, so it must first report the end of the WAL.
             case ACTOR_IF_ASLEEP ->
-                resting && !storage.awaitsSnapshot(database) && Archiving.isComplete(database, storage.known(database));
+                resting
+                        && !storage.awaitsSnapshot(database)
+                        && TimelineFacts.isFullyArchived(database, storage.known(database));
             case ACTOR -> resting || (handoff.awaitsLeave() && !restoring);
             case GENERATION -> !computes.isWriter(move.generation()) && !computes.isCandidate(move.generation());
         };

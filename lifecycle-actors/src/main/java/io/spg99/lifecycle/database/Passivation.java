@@ -1,8 +1,7 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.lifecycle.database.Database.PassivationInspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 

@@ -6,14 +6,13 @@ import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.Database.Command;
-import io.spg99.lifecycle.database.Database.FromFreeze;
-import io.spg99.lifecycle.database.Database.Idle;
-import io.spg99.lifecycle.database.Database.PassivationInspected;
-import io.spg99.lifecycle.database.Database.PoolsTerminated;
-import io.spg99.lifecycle.database.Database.Queue;
-import io.spg99.lifecycle.database.Database.Wake;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.FromFreeze;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
+import io.spg99.lifecycle.database.InternalMessage.PoolsTerminated;
+import io.spg99.lifecycle.database.InternalMessage.Queue;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.nio.file.Path;
@@ -32,16 +31,23 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  */
 final class PoolsChild {
 
+    /**
+     * The writer of a booting database, once it accepts connections.
+     *
+     * @param open whether clients may use it
+     */
+    record StartingWriter(WriterAddress address, boolean open) {}
+
     private final DatabaseContext actor;
     private final ChildSpawner spawner;
-    private final Supplier<Optional<BootAttempt.Starting>> startingWriter;
+    private final Supplier<Optional<StartingWriter>> startingWriter;
     private final ActorRef<PoolsEvent> events;
     private final ActorRef<FreezeEvent> freezeEvents;
 
     private Optional<ActorRef<PoolsCommand>> child = Optional.empty();
 
     /** @param startingWriter returns the writer of a booting database, once that writer accepts connections */
-    PoolsChild(DatabaseContext actor, ChildSpawner spawner, Supplier<Optional<BootAttempt.Starting>> startingWriter) {
+    PoolsChild(DatabaseContext actor, ChildSpawner spawner, Supplier<Optional<StartingWriter>> startingWriter) {
         this.actor = actor;
         this.spawner = spawner;
         this.startingWriter = startingWriter;
@@ -188,11 +194,10 @@ final class PoolsChild {
             admitWriter(database, database.writer().orElseThrow());
         } else if (database.lifecycle() == Lifecycle.BOOTING) {
             startingWriter.get().ifPresent(starting -> {
-                WriterAddress writer = starting.accepting().orElseThrow();
                 if (starting.open()) {
-                    admitWriter(database, writer);
+                    admitWriter(database, starting.address());
                 } else {
-                    announce(database.generation(), writer);
+                    announce(database.generation(), starting.address());
                 }
             });
         }

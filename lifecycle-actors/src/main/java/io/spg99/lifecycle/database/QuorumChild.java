@@ -1,9 +1,8 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.lifecycle.database.Database.FromQuorum;
-import io.spg99.lifecycle.database.Database.QuorumTerminated;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.FromQuorum;
+import io.spg99.lifecycle.database.InternalMessage.QuorumTerminated;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;

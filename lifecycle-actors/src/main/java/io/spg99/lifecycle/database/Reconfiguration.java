@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.Proceed;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
@@ -30,7 +30,7 @@ final class Reconfiguration {
 
     Step.Go onChange(Existing database, Database.Change change) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
+            return actor.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
         List<DatabaseEvent> events = new ArrayList<>();
         events.add(new TunablesChanged(change.tunables(), actor.now()));
@@ -47,7 +47,7 @@ final class Reconfiguration {
 
     Step.Go onScale(Existing database, Database.Scale scale) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
+            return actor.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
         handoff.clearFailures();
         List<DatabaseEvent> events = List.of(

@@ -2,9 +2,8 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.DeleteInspected;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.TimelineId;
@@ -12,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -40,7 +40,9 @@ final class Removal {
     private final DatabaseStatus status;
     private final Creation creation;
     private final TimelineDisposal disposal;
-    private final Archiving archiving;
+
+    /** Completes when no upload of WAL can store another object. */
+    private final Supplier<CompletionStage<Done>> uploadEnded;
 
     private Part part = Part.FORMER_TIMELINES;
 
@@ -59,7 +61,7 @@ final class Removal {
             DatabaseStatus status,
             Creation creation,
             TimelineDisposal disposal,
-            Archiving archiving) {
+            Supplier<CompletionStage<Done>> uploadEnded) {
         this.actor = actor;
         this.requests = requests;
         this.computes = computes;
@@ -71,13 +73,13 @@ final class Removal {
         this.status = status;
         this.creation = creation;
         this.disposal = disposal;
-        this.archiving = archiving;
+        this.uploadEnded = uploadEnded;
     }
 
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
     Step.Go onDelete(Existing database, Database.Delete delete) {
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.reply(delete.replyTo(), status.accepted(database));
+            return actor.reply(delete.replyTo(), status.accepted(database));
         }
         if (delete.force() || database.lifecycle() != Lifecycle.READY) {
             return begin(delete.replyTo());
@@ -88,19 +90,19 @@ final class Removal {
     Step.Go onInspected(Existing database, DeleteInspected inspected) {
         ActorRef<DatabaseReply> replyTo = inspected.replyTo();
         if (database.lifecycle() == Lifecycle.DELETING) {
-            return Step.reply(replyTo, status.accepted(database));
+            return actor.reply(replyTo, status.accepted(database));
         }
         if (database.lifecycle() != Lifecycle.READY) {
             return begin(replyTo);
         }
         if (inspected.activity().isEmpty()) {
-            return Step.reply(
+            return actor.reply(
                     replyTo,
                     new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
         }
         int connections = inspected.activity().get().connections();
         return connections > 0
-                ? Step.reply(
+                ? actor.reply(
                         replyTo,
                         new DatabaseReply.Conflict("the database has " + connections
                                 + " active connections: close them, or delete with force=true"))
@@ -168,7 +170,7 @@ final class Removal {
         }
         all.add(current);
         TimelineStore timelines = actor.services().timelines();
-        CompletionStage<Done> deleted = archiving.uploadEnded();
+        CompletionStage<Done> deleted = uploadEnded.get();
         for (TimelineId timeline : all) {
             deleted = deleted.thenCompose(done -> timelines.delete(timeline));
         }

@@ -1,24 +1,16 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
-import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.database.event.Replacement;
-import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Source;
-import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -63,15 +55,11 @@ final class Restoration {
 
     private final DatabaseContext actor;
     private final PoolsChild pools;
-    private final QuorumChild quorum;
     private final StorageProgress storage;
-    private final Boot boot;
     private final DatabaseStatus status;
     private final Stopping stopping;
-    private final Creation creation;
     private final Archiving archiving;
-    private final TimelineDisposal disposal;
-    private final DatabaseMeter meter;
+    private final TimelineSwitch timelineSwitch;
 
     private Stage stage = new Idle();
     private int failures;
@@ -80,50 +68,29 @@ final class Restoration {
     Restoration(
             DatabaseContext actor,
             PoolsChild pools,
-            QuorumChild quorum,
             StorageProgress storage,
-            Boot boot,
             DatabaseStatus status,
             Stopping stopping,
-            Creation creation,
             Archiving archiving,
-            TimelineDisposal disposal,
-            DatabaseMeter meter) {
+            TimelineSwitch timelineSwitch) {
         this.actor = actor;
         this.pools = pools;
-        this.quorum = quorum;
         this.storage = storage;
-        this.boot = boot;
         this.status = status;
         this.stopping = stopping;
-        this.creation = creation;
         this.archiving = archiving;
-        this.disposal = disposal;
-        this.meter = meter;
-    }
-
-    /** Returns true if the database's timeline was on Safekeepers that the platform has lost. */
-    static boolean needsRecovery(Existing database, DatabaseServices services) {
-        return database.base().isPresent() && database.timelines().recovery() < services.recovery();
-    }
-
-    /** Returns true from the start of a restore or recovery until the new timeline can be used. */
-    static boolean isUnderWay(Existing database, DatabaseServices services) {
-        return database.timelines().restoring().isPresent()
-                || needsRecovery(database, services)
-                || (database.lifecycle() == Lifecycle.CREATING
-                        && database.timelines().replacedAt().isPresent());
+        this.timelineSwitch = timelineSwitch;
     }
 
     /** Returns true while no writer may start on the current timeline. */
     boolean holdsWakes(Existing database) {
-        return stage instanceof Switching || needsRecovery(database, actor.services());
+        return stage instanceof Switching || TimelineFacts.needsRecovery(database, actor.services());
     }
 
     Step.Go onRestore(Existing database, Database.Restore restore) {
         Optional<String> refusal = refusal(database);
         if (refusal.isPresent()) {
-            return Step.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
+            return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
         }
         return Step.go(
                 "restore requested",
@@ -139,7 +106,7 @@ final class Restoration {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return Optional.of("the database is being deleted");
         }
-        if (isUnderWay(database, actor.services())) {
+        if (TimelineFacts.isBeingReplaced(database, actor.services())) {
             return Optional.of("the database is being restored already: wait until that is over");
         }
         if (database.lifecycle() == Lifecycle.CREATING) {
@@ -158,13 +125,13 @@ final class Restoration {
     }
 
     void answer(DatabaseReply reply) {
-        caller.ifPresent(replyTo -> replyTo.tell(reply));
+        caller.ifPresent(replyTo -> actor.answer(replyTo, reply));
         caller = Optional.empty();
         actor.timers().cancel(Timer.RESTORE_ANSWER);
     }
 
     Step.Go proceed(Existing database) {
-        if (!isUnderWay(database, actor.services())) {
+        if (!TimelineFacts.isBeingReplaced(database, actor.services())) {
             return Step.act(() -> answer(database));
         }
         boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
@@ -181,7 +148,7 @@ final class Restoration {
     /** A recovery drops a restore that was in progress, because the lost platform may have written to its timeline. */
     private Optional<SealRequest> request(Existing database) {
         Measures known = storage.known(database);
-        return needsRecovery(database, actor.services())
+        return TimelineFacts.needsRecovery(database, actor.services())
                 ? Optional.of(
                         SealPlans.recovery(database, known, actor.services().recovery()))
                 : database.timelines().restoring().map(restore -> SealPlans.restore(database, known, restore));
@@ -216,7 +183,7 @@ final class Restoration {
     private Step.Go onSealFailed(Existing database, String reason, boolean refused) {
         failures++;
         actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
-        boolean recovery = needsRecovery(database, actor.services());
+        boolean recovery = TimelineFacts.needsRecovery(database, actor.services());
         if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
             return fail(reason);
         }
@@ -234,7 +201,7 @@ final class Restoration {
     // ---- the switch ---------------------------------------------------------------------------------------------
 
     private Step.Go switchOver(Existing database, Switching switching) {
-        if (needsRecovery(database, actor.services())) {
+        if (TimelineFacts.needsRecovery(database, actor.services())) {
             return replace(
                     database,
                     switching.sealed(),
@@ -272,40 +239,7 @@ final class Restoration {
 
     /** @param from empty for a recovery */
     private Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
-        Instant now = actor.now();
-        Measures known = storage.known(database);
-        Replacement replacement = SealPlans.replacement(database.spec(), from, sealed);
-        long inherited = known.live().map(live -> live.own() + live.shared()).orElse(0L);
-        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), inherited));
-        int lastGeneration = Math.max(
-                database.nextGeneration() - 1,
-                known.archive().map(Measures.Archive::promised).orElse(0));
-        return Step.go(
-                replacement.kind().name().toLowerCase(Locale.ROOT) + " to " + replacement.toLsn(),
-                state -> onReplaced(state, database.made(), from.isPresent()),
-                new TimelineReplaced(
-                        StoredBase.of(SealPlans.base(sealed)),
-                        actor.services().recovery(),
-                        lastGeneration,
-                        formerEnd,
-                        known.storedBytes().orElse(0L),
-                        replacement,
-                        known.trim().map(measures::with).orElse(measures),
-                        now));
-    }
-
-    private void onReplaced(Existing database, Base former, boolean restored) {
-        end();
-        boot.forgetTimeline();
-        quorum.stop();
-        storage.forget();
-        archiving.forget();
-        meter.forgetTimeline();
-        pools.tell(PoolsCommand.Admit.INSTANCE);
-        if (restored) {
-            disposal.deleteFromSafekeepers(former);
-        }
-        creation.resume(database);
+        return timelineSwitch.replace(database, sealed, from, formerEnd).andThen(state -> end());
     }
 
     private void end() {
@@ -318,7 +252,7 @@ final class Restoration {
     // ---- a restore that fails -----------------------------------------------------------------------------------
 
     Step.Go onDeadline(Existing database) {
-        if (!(stage instanceof Switching) || needsRecovery(database, actor.services())) {
+        if (!(stage instanceof Switching) || TimelineFacts.needsRecovery(database, actor.services())) {
             return actor.ignoreStale(Timer.RESTORE_DEADLINE);
         }
         String cause = archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer");

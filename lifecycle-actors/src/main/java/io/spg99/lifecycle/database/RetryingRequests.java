@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.lifecycle.database.Database.Answered;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.Answered;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Duration;

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
 import java.time.Duration;
 import java.util.Optional;
 

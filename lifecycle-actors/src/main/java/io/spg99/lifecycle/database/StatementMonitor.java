@@ -21,8 +21,7 @@ final class StatementMonitor {
     /** The most requests that may wait at the same time. A further one replaces the oldest. */
     private static final int MAX_PENDING = 100;
 
-    private final String id;
-    private final DatabaseCatalog catalog;
+    private final DatabaseContext actor;
     private final Computes computes;
 
     /** The requests that wait for the writer's report. */
@@ -31,16 +30,15 @@ final class StatementMonitor {
     /** Completes when the catalog has stored or refused all statistics so far. */
     private CompletionStage<Done> saved = CompletableFuture.completedStage(Done.getInstance());
 
-    StatementMonitor(String id, DatabaseCatalog catalog, Computes computes) {
-        this.id = id;
-        this.catalog = catalog;
+    StatementMonitor(DatabaseContext actor, Computes computes) {
+        this.actor = actor;
         this.computes = computes;
     }
 
     /** Asks the writer for its running statements. The caller is answered when the writer reports them or ends. */
     void onLook(Existing database, Database.Look look) {
         if (!computes.hasWriter() || database.lifecycle() != Lifecycle.READY) {
-            look.replyTo().tell(StatementsSeen.ASLEEP);
+            actor.answer(look.replyTo(), StatementsSeen.ASLEEP);
             return;
         }
         if (pending.size() == MAX_PENDING) {
@@ -52,9 +50,10 @@ final class StatementMonitor {
     }
 
     void save(List<StatementFigures> statements) {
-        CompletionStage<Done> written = Outcome.attempt(() -> catalog.executed(id, statements))
+        CompletionStage<Done> written = Outcome.attempt(
+                        () -> actor.services().catalog().executed(actor.id(), statements))
                 .exceptionally(failure -> {
-                    LOG.info("database={} cannot save statement statistics: {}", id, failure.toString());
+                    LOG.info("database={} cannot save statement statistics: {}", actor.id(), failure.toString());
                     return Done.getInstance();
                 });
         saved = saved.thenCombine(written, (before, now) -> now);
@@ -68,7 +67,7 @@ final class StatementMonitor {
                 .toList();
         pending.removeAll(answered);
         saved.whenComplete(
-                (done, failure) -> answered.forEach(look -> look.replyTo().tell(seen(look, running))));
+                (done, failure) -> answered.forEach(look -> actor.answer(look.replyTo(), seen(look, running))));
     }
 
     private static StatementsSeen seen(Database.Look look, GenerationEvent.Running running) {
@@ -79,7 +78,7 @@ final class StatementMonitor {
     }
 
     void onWriterEnded() {
-        pending.forEach(look -> look.replyTo().tell(StatementsSeen.ASLEEP));
+        pending.forEach(look -> actor.answer(look.replyTo(), StatementsSeen.ASLEEP));
         pending.clear();
     }
 }

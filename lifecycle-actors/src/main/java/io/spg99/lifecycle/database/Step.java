@@ -4,7 +4,6 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import java.util.List;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * What a part of the Database actor wants to happen next: the events to persist, if any, and the action that follows
@@ -31,9 +30,5 @@ sealed interface Step {
 
     static Go act(Runnable action) {
         return new Go("", List.of(), state -> action.run());
-    }
-
-    static Go reply(ActorRef<DatabaseReply> replyTo, DatabaseReply reply) {
-        return act(() -> replyTo.tell(reply));
     }
 }

@@ -4,11 +4,10 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.Idle;
 import io.spg99.lifecycle.database.Database.Leave;
-import io.spg99.lifecycle.database.Database.Wake;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.Measures;
@@ -19,9 +18,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Stops a database's writer: on request, when the database is idle, and when sharding moves it to another node. */
 final class Stopping {
-
-    /** The time that running transactions get to finish when the database leaves its node. */
-    static final Duration LEAVE_DRAIN = Duration.ofSeconds(1);
 
     /**
      * A lease command that was passed on this recently may have reached the pools after they reported Idle. Such a
@@ -85,10 +81,10 @@ final class Stopping {
                         database.scaleState().pastTheWriter() ? defer(cause) : stopWriter(database, cause), replyTo);
             case BOOTING -> status.acceptAfter(stopBooting(database, cause), replyTo);
             case STOPPED -> status.acceptAfter(Step.act(() -> cancelDeferredWake(database)), replyTo);
-            case STOPPING, ERROR -> Step.reply(replyTo, status.accepted(database));
-            case CREATING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
-            case DELETING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
-            case ABSENT, DELETED -> Step.reply(replyTo, new DatabaseReply.NotFound());
+            case STOPPING, ERROR -> actor.reply(replyTo, status.accepted(database));
+            case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, DELETED -> actor.reply(replyTo, new DatabaseReply.NotFound());
         };
     }
 
@@ -184,8 +180,8 @@ final class Stopping {
             return stopWriter(database, StopCause.MOVING);
         }
         return Step.act(() -> {
-            pools.freeze(database, LEAVE_DRAIN.plus(actor.timings().leaveDeadline()));
-            actor.timers().start(Timer.LEAVE_DRAINED, LEAVE_DRAIN);
+            pools.freeze(database, MoveRequest.LEAVE_DRAIN.plus(actor.timings().leaveDeadline()));
+            actor.timers().start(Timer.LEAVE_DRAINED, MoveRequest.LEAVE_DRAIN);
         });
     }
 

@@ -101,9 +101,7 @@ final class StorageEventHandler {
         }
         return switch (database.lifecycle()) {
             case BOOTING ->
-                boot.attempt() instanceof BootAttempt.Starting
-                        ? Step.act(() -> boot.kill(unfollowable.reason()))
-                        : actor.ignoreStale(unfollowable);
+                boot.isStarting() ? Step.act(() -> boot.kill(unfollowable.reason())) : actor.ignoreStale(unfollowable);
             case READY -> Step.act(() -> computes.killReadyWriter(unfollowable.reason()));
             case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(unfollowable);
         };

@@ -1,9 +1,8 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationCommand;
-import io.spg99.lifecycle.database.Database.FromPageserver;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.pageserver.PageserverCommand;

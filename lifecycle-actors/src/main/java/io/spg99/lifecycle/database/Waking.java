@@ -1,12 +1,12 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.gateway.pool.PoolsCommand;
-import io.spg99.lifecycle.database.Database.DemandInspected;
-import io.spg99.lifecycle.database.Database.Wake;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.DatabaseTimers.Timer;
+import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -24,7 +24,9 @@ final class Waking {
     private final DatabaseStatus status;
     private final Stopping stopping;
     private final Failover failover;
-    private final Restoration restoration;
+
+    /** Tells whether a restore or a recovery forbids a writer on the current timeline. */
+    private final Predicate<Existing> wakesHeld;
 
     Waking(
             DatabaseContext actor,
@@ -36,7 +38,7 @@ final class Waking {
             DatabaseStatus status,
             Stopping stopping,
             Failover failover,
-            Restoration restoration) {
+            Predicate<Existing> wakesHeld) {
         this.actor = actor;
         this.requests = requests;
         this.computes = computes;
@@ -46,12 +48,12 @@ final class Waking {
         this.status = status;
         this.stopping = stopping;
         this.failover = failover;
-        this.restoration = restoration;
+        this.wakesHeld = wakesHeld;
     }
 
     Step.Go onStart(Existing database, ActorRef<DatabaseReply> replyTo) {
         if (stopping.isLeaving()) {
-            return Step.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
+            return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
         }
         if (waitsForRestore(database)) {
             return status.acceptAfter(Step.act(demand::deferWake), replyTo);
@@ -60,14 +62,14 @@ final class Waking {
             case STOPPED, ERROR -> status.acceptAfter(startOnRequest(database), replyTo);
             case STOPPING -> status.acceptAfter(Step.act(demand::deferWake), replyTo);
             case BOOTING, READY -> status.acceptAfter(Step.act(stopping::cancelDeferred), replyTo);
-            case CREATING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
-            case DELETING -> Step.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
-            case ABSENT, DELETED -> Step.reply(replyTo, new DatabaseReply.NotFound());
+            case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, DELETED -> actor.reply(replyTo, new DatabaseReply.NotFound());
         };
     }
 
     private boolean waitsForRestore(Existing database) {
-        return database.isAsleep() && restoration.holdsWakes(database);
+        return database.isAsleep() && wakesHeld.test(database);
     }
 
     /** The pools may still be refusing clients after a failed wake. A request ends that pause. */

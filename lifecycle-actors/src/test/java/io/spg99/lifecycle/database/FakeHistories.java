@@ -27,8 +27,8 @@ final class FakeHistories implements TimelineHistories {
     private final BlockingQueue<Call<Lsn, HistoryAnswer.Archived>> archives = new LinkedBlockingQueue<>();
     private final BlockingQueue<Call<SealRequest, HistoryAnswer.OfSeal>> seals = new LinkedBlockingQueue<>();
 
-    Optional<HistoryServices> services(int recovery) {
-        return Optional.of(new HistoryServices(this, recovery, Optional::empty));
+    HistoryServices services(int recovery) {
+        return new HistoryServices(this, recovery, Optional::empty);
     }
 
     /** Its request is the end of the WAL. */

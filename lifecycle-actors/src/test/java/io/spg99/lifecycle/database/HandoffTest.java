@@ -425,7 +425,7 @@ class HandoffTest {
     void givenAMovingActor_whenTransactionsDoNotFinish_thenTheWriterShutsDownCleanlyAndTheActorLeaves() {
         prepareAndLeave();
         world.expectWritten(DatabaseEvent.DrainStarted.class);
-        world.timePasses(Stopping.LEAVE_DRAIN);
+        world.timePasses(MoveRequest.LEAVE_DRAIN);
         assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
         world.ended(2, "stopped");
         node.expectTerminated(world.database);
@@ -469,7 +469,7 @@ class HandoffTest {
         assertEquals(GenerationCommand.PrepareHandOver.INSTANCE, world.generation.receiveMessage());
         world.say(new GenerationEvent.HandOverPrepared(2, Optional.of(Duration.ofSeconds(13))));
         world.expectPools(PoolsCommand.Freeze.class);
-        world.timePasses(Stopping.LEAVE_DRAIN);
+        world.timePasses(MoveRequest.LEAVE_DRAIN);
         assertEquals(GenerationCommand.Stop.INSTANCE, world.generation.receiveMessage());
         world.ended(2, "stopped");
         takeOver(3);

@@ -33,7 +33,7 @@ class StorageLagsTest {
     private final FakeHistories histories = new FakeHistories();
     private final MutableClock scrapeTime = new MutableClock();
     private final StorageLags lags = new StorageLags(scrapeTime, 8 * MIB);
-    private final World world = new World(KIT, Optional.of(new HistoryServices(histories, 0, Optional::empty, lags)));
+    private final World world = new World(KIT, new HistoryServices(histories, 0, Optional::empty, lags));
 
     StorageLagsTest() {
         lags.bindTo(meters);

@@ -48,6 +48,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -132,10 +133,10 @@ final class World {
     ActorRef<Database.Command> database;
 
     World(ActorTestKit kit) {
-        this(kit, Optional.empty());
+        this(kit, HistoryServices.none());
     }
 
-    World(ActorTestKit kit, Optional<HistoryServices> history) {
+    World(ActorTestKit kit, HistoryServices history) {
         this.kit = kit;
         this.time = ManualTime.get(kit.system());
         this.journal = PersistenceTestKit.create(kit.system());
@@ -151,8 +152,10 @@ final class World {
         this.received = kit.createTestProbe();
         this.timings = new AtomicReference<>(
                 DatabaseTimings.from(kit.system().settings().config()));
+        // A test without a history is not about uploads, so it does not see the confirmations that precede them.
+        boolean archives = history.timelines().isReachable();
         this.services = new DatabaseServices(
-                base -> passOn(quorum, quorumChild),
+                base -> passOn(quorum, quorumChild, command -> archives || !(command instanceof QuorumCommand.Confirm)),
                 this::generation,
                 this::pools,
                 store,
@@ -189,21 +192,23 @@ final class World {
 
     /** Begins with a journal that an earlier life has written. */
     static World after(ActorTestKit kit, DatabaseEvent... written) {
-        return after(kit, Optional.empty(), written);
+        return after(kit, HistoryServices.none(), written);
     }
 
-    static World after(ActorTestKit kit, Optional<HistoryServices> history, DatabaseEvent... written) {
+    static World after(ActorTestKit kit, HistoryServices history, DatabaseEvent... written) {
         String id = "db" + (NUMBER.get() + 1);
         PersistenceTestKit.create(kit.system()).persistForRecovery("Database|" + id, Arrays.asList((Object[]) written));
         return new World(kit, history);
     }
 
-    private <T> Behavior<T> passOn(TestProbe<T> probe, AtomicReference<ActorRef<T>> child) {
+    private <T> Behavior<T> passOn(TestProbe<T> probe, AtomicReference<ActorRef<T>> child, Predicate<T> seen) {
         return Behaviors.setup(context -> {
             child.set(context.getSelf());
             return Behaviors.receiveMessage(message -> {
-                heard.incrementAndGet();
-                probe.getRef().tell(message);
+                if (seen.test(message)) {
+                    heard.incrementAndGet();
+                    probe.getRef().tell(message);
+                }
                 return Behaviors.same();
             });
         });
@@ -235,7 +240,7 @@ final class World {
 
     private Behavior<PoolsCommand> pools(ActorRef<PoolsEvent> owner) {
         poolsEvents.set(owner);
-        return passOn(pools, poolsChild);
+        return passOn(pools, poolsChild, command -> true);
     }
 
     // ---- what the test does -------------------------------------------------------------------------------------
@@ -268,6 +273,15 @@ final class World {
     void restart() {
         kit.stop(database);
         database = spawnDatabase();
+    }
+
+    /** Returns when the actor has taken the command from its mailbox. */
+    void deliver(Database.Command command) {
+        database.tell(command);
+        Database.Command message = received.receiveMessage();
+        while (!message.equals(command)) {
+            message = received.receiveMessage();
+        }
     }
 
     void create() {
@@ -319,7 +333,7 @@ final class World {
     void answer(QuorumCommand.Prepare prepare, QuorumReply reply) {
         prepare.replyTo().tell(reply);
         Database.Command message = received.receiveMessage();
-        while (!(message instanceof Database.Answered<?> answered
+        while (!(message instanceof InternalMessage.Answered<?> answered
                 && answered.outcome().equals(new Outcome.Ok<>(reply)))) {
             message = received.receiveMessage();
         }
@@ -517,6 +531,20 @@ final class World {
 
     void expectPassivation() {
         assertTrue(shard.receiveMessage() instanceof ClusterSharding.Passivate<?>);
+    }
+
+    /** Completes when the current actor has stopped. */
+    CompletableFuture<Done> stopped() {
+        CompletableFuture<Done> stopped = new CompletableFuture<>();
+        ActorRef<Database.Command> watched = database;
+        kit.spawn(Behaviors.<Done>setup(context -> {
+            context.watchWith(watched, Done.getInstance());
+            return Behaviors.receiveMessage(done -> {
+                stopped.complete(done);
+                return Behaviors.stopped();
+            });
+        }));
+        return stopped;
     }
 
     void expectStopped() {

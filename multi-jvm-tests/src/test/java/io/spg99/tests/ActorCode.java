@@ -1,5 +1,8 @@
 package io.spg99.tests;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -62,6 +65,10 @@ final class ActorCode {
                             .anyMatch(type -> type.getValue().contains(access.getName())
                                     && access.getTargetOwner().isAssignableTo(type.getKey())));
 
+    /** Matches the parts of the Database actor. They are public, because they are in packages of their own. */
+    static final DescribedPredicate<JavaClass> DATABASE_PARTS = resideInAPackage("io.spg99.lifecycle.database.*..")
+            .and(resideOutsideOfPackage("io.spg99.lifecycle.database.event"));
+
     private ActorCode() {}
 
     /** Matches actors and their parts: inner classes, and the classes of the same package that they keep in fields. */
@@ -84,7 +91,8 @@ final class ActorCode {
     }
 
     private static boolean isActor(JavaClass type) {
-        return type.isAssignableTo(Behavior.class)
+        return DATABASE_PARTS.test(type)
+                || type.isAssignableTo(Behavior.class)
                 || type.getMethods().stream()
                         .anyMatch(method -> method.getRawReturnType().isAssignableTo(Behavior.class))
                 || type.getDirectDependenciesFromSelf().stream()

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -8,6 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
@@ -15,6 +17,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.spg99.lifecycle.database.Database;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -117,9 +120,53 @@ class ArchitectureTest {
         }
     }
 
+    /** The class name of {@link Database} keeps it in one package with the state that its parts use. */
     @ArchTest
-    static final ArchRule packages_have_no_cycles =
-            slices().matching("io.spg99.(*).(**)").should().beFreeOfCycles();
+    static final ArchRule packages_have_no_cycles = slices().matching("io.spg99.(*).(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(equivalentTo(Database.class), ActorCode.DATABASE_PARTS);
+
+    /** The sub-packages of {@code lifecycle.database}. Each may use only those before it. */
+    private static final List<String> DATABASE_LAYERS = List.of(
+            "event",
+            "message",
+            "context",
+            "children",
+            "usage",
+            "timeline",
+            "scaling",
+            "status",
+            "writer",
+            "provisioning",
+            "history",
+            "routing");
+
+    @ArchTest
+    static void the_parts_of_the_database_actor_use_only_lower_layers(JavaClasses all) {
+        List<String> layers = DATABASE_LAYERS.stream()
+                .map(layer -> Database.class.getPackageName() + "." + layer)
+                .toList();
+        for (JavaClass type : all.that(resideInAPackage(Database.class.getPackageName() + ".*.."))) {
+            int own = layers.indexOf(type.getPackageName());
+            assertTrue(own >= 0, "add this package to DATABASE_LAYERS: " + type.getPackageName());
+            for (Dependency used : type.getDirectDependenciesFromSelf()) {
+                assertTrue(layers.indexOf(used.getTargetClass().getPackageName()) <= own, used::getDescription);
+            }
+        }
+    }
+
+    /** The parts may use the commands that are nested in it. */
+    @ArchTest
+    static final ArchRule the_parts_do_not_use_the_class_that_creates_them =
+            noClasses().that(ActorCode.DATABASE_PARTS).should().dependOnClassesThat(equivalentTo(Database.class));
+
+    @ArchTest
+    static final ArchRule the_parts_of_the_database_actor_are_not_an_api = noClasses()
+            .that()
+            .resideOutsideOfPackage(Database.class.getPackageName() + "..")
+            .should()
+            .dependOnClassesThat(ActorCode.DATABASE_PARTS);
 
     @ArchTest
     static void actors_do_not_wait(JavaClasses all) {
@@ -139,8 +186,15 @@ class ArchitectureTest {
         Set<String> names = all.that(ActorCode.in(all)).stream()
                 .map(JavaClass::getSimpleName)
                 .collect(Collectors.toSet());
-        for (String part :
-                List.of("Database", "Boot", "Handoff", "QuorumProtocol", "TimelineProtocol", "ComputeGeneration")) {
+        for (String part : List.of(
+                "Database",
+                "Boot",
+                "Handoff",
+                "Expiry",
+                "DatabaseMeter",
+                "QuorumProtocol",
+                "TimelineProtocol",
+                "ComputeGeneration")) {
             assertTrue(names.contains(part), part);
         }
     }

@@ -20,7 +20,7 @@ public final class ColdStarts {
         this.meters = meters;
     }
 
-    void record(Map<String, Duration> phases) {
+    public void record(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(METRIC)
                 .description("time from a wake request until the writer is ready, by phase")
                 .tag("phase", phase)
@@ -30,45 +30,45 @@ public final class ColdStarts {
     }
 
     /** One wake. The phases are those of the successful attempt, and {@code total} starts at the wake request. */
-    static final class Wake {
+    public static final class Wake {
         private final Clock clock;
         private final Instant wished;
         private final Map<String, Duration> phases = new LinkedHashMap<>();
         private Instant mark;
 
-        Wake(Clock clock) {
+        public Wake(Clock clock) {
             this.clock = clock;
             this.wished = clock.instant();
             this.mark = wished;
         }
 
-        Instant wished() {
+        public Instant wished() {
             return wished;
         }
 
         /** A new attempt begins now: what was measured of the one before is forgotten. */
-        void attempt() {
+        public void attempt() {
             phases.clear();
             mark = clock.instant();
         }
 
         /** {@code phase} ends now, and the next one begins. */
-        void ended(String phase) {
+        public void ended(String phase) {
             Instant now = clock.instant();
             phases.put(phase, Duration.between(mark, now));
             mark = now;
         }
 
         /** The next phase that {@link #ended} measures begins now. */
-        void mark() {
+        public void mark() {
             mark = clock.instant();
         }
 
-        void measured(Map<String, Duration> reported) {
+        public void measured(Map<String, Duration> reported) {
             phases.putAll(reported);
         }
 
-        Map<String, Duration> finish() {
+        public Map<String, Duration> finish() {
             phases.put("total", Duration.between(wished, clock.instant()));
             return Map.copyOf(phases);
         }

@@ -182,7 +182,7 @@ public record DatabaseServices(
     }
 
     /** Returns how often the platform was recovered from its bucket. */
-    int recovery() {
+    public int recovery() {
         return historyServices.recovery();
     }
 }

@@ -47,7 +47,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The persistent state of a Database actor, which is also the format of its snapshots. */
-sealed interface DatabaseState extends LifecycleMessage {
+public sealed interface DatabaseState extends LifecycleMessage {
 
     Lifecycle lifecycle();
 
@@ -116,60 +116,60 @@ sealed interface DatabaseState extends LifecycleMessage {
                     Optional.empty());
         }
 
-        Measures measures() {
+        public Measures measures() {
             return known.orElse(Measures.NONE);
         }
 
-        Timelines timelines() {
+        public Timelines timelines() {
             return past.orElse(Timelines.INITIAL);
         }
 
         /** Returns when the current timeline became the database's. */
-        Instant timelineSince() {
+        public Instant timelineSince() {
             return timelines().replacedAt().orElse(createdAt);
         }
 
         /** Returns true if a generation was started on the current timeline. */
-        boolean hasStarted() {
+        public boolean hasStarted() {
             return generation >= timelines().firstGeneration();
         }
 
         /** Returns true if the database is in {@code stopped} or {@code error}, where no generation runs or starts. */
         @JsonIgnore
-        boolean isAsleep() {
+        public boolean isAsleep() {
             return lifecycle == Lifecycle.STOPPED || lifecycle == Lifecycle.ERROR;
         }
 
-        Scaling scaling() {
+        public Scaling scaling() {
             return scale.orElse(Scaling.INITIAL);
         }
 
-        ScaleState scaleState() {
+        public ScaleState scaleState() {
             return scaling().state();
         }
 
         /** Returns the profile of the current or last writer. */
-        Profile runningProfile() {
+        public Profile runningProfile() {
             return scaling().running().orElse(spec.size());
         }
 
         /** Returns the profile of the next writer. */
-        Profile chosenProfile() {
+        public Profile chosenProfile() {
             return scaling().chosen().orElse(spec.size());
         }
 
         /** Larger than that of any generation before, candidates included. */
-        int nextGeneration() {
+        public int nextGeneration() {
             return Math.max(generation, scaling().candidate()) + 1;
         }
 
         /** Where the timeline begins; empty until that was decided. */
-        Optional<Base> begin() {
+        public Optional<Base> begin() {
             return base.map(made -> made.of(spec.timeline()));
         }
 
         /** The same of a database that has left CREATING. */
-        Base made() {
+        public Base made() {
             return begin().orElseThrow(() -> new IllegalStateException(
                     "a database has its base once it was created: database=" + spec.databaseId()));
         }

@@ -79,7 +79,7 @@ public record DatabaseTimings(
     }
 
     /** Wait after {@code failures} failed attempts in a row, the first being 1. */
-    Duration backOff(int failures) {
+    public Duration backOff(int failures) {
         int doublings = Math.clamp(failures - 1L, 0, 30);
         Duration wait = backOffMin.multipliedBy(1L << doublings);
         return wait.compareTo(backOffMax) < 0 ? wait : backOffMax;

@@ -17,7 +17,7 @@ public final class HandoffMetrics {
         this.meters = meters;
     }
 
-    void completed(Map<String, Duration> phases) {
+    public void completed(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(PHASES)
                 .description("duration of each phase of a completed handoff; clients wait during the phase frozen")
                 .tag("phase", phase)
@@ -28,7 +28,7 @@ public final class HandoffMetrics {
     }
 
     /** @param outcome completed, postponed, abandoned, failed or lost */
-    void ended(String outcome) {
+    public void ended(String outcome) {
         meters.counter(OUTCOMES, "outcome", outcome).increment();
     }
 }

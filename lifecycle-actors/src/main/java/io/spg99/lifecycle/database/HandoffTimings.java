@@ -52,7 +52,7 @@ public record HandoffTimings(
     }
 
     /** Wait after {@code tries} tries in a row, the first being 1. */
-    Duration retry(int tries) {
+    public Duration retry(int tries) {
         int doublings = Math.clamp(tries - 1L, 0, 30);
         Duration wait = retryMin.multipliedBy(1L << doublings);
         return wait.compareTo(retryMax) < 0 ? wait : retryMax;

@@ -4,6 +4,10 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.message.HandoffTimer;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -16,7 +20,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * The messages that a Database actor gets from its timers, its children and its own parts. They never leave the node.
  * This file is beside {@link Database.Command} because Java keeps a sealed hierarchy in one package.
  */
-sealed interface InternalMessage extends Database.Command {
+public sealed interface InternalMessage extends Database.Command {
 
     /** The journal has been read. The actor now cleans up after its previous incarnation. */
     enum Recovered implements InternalMessage {

@@ -92,17 +92,17 @@ public enum ScaleState {
     }
 
     /** The old writer is, or may be, no longer one; there is no way back to it. */
-    boolean pastTheWriter() {
+    public boolean pastTheWriter() {
         return this == STOPPING_OLD || this == STARTING_NEW || this == SWITCHING;
     }
 
     /** A candidate exists beside the writer. */
-    boolean hasCandidate() {
+    public boolean hasCandidate() {
         return this == PREPARING || this == FREEZING || this == DRAINING || pastTheWriter();
     }
 
     /** No transaction begins. */
-    boolean frozen() {
+    public boolean frozen() {
         return this == FREEZING || this == DRAINING || pastTheWriter();
     }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param preparing profile of the candidate, while there is one
  * @param failure   why the last handoff did not come to its end
  */
-record Scaling(
+public record Scaling(
         ScaleState state,
         Optional<Profile> running,
         Optional<Profile> chosen,

@@ -13,7 +13,7 @@ import java.util.List;
 public record StatementsSeen(boolean awake, List<RunningStatement> running, boolean cancelled)
         implements LifecycleMessage {
 
-    static final StatementsSeen ASLEEP = new StatementsSeen(false, List.of(), false);
+    public static final StatementsSeen ASLEEP = new StatementsSeen(false, List.of(), false);
 
     public StatementsSeen {
         running = List.copyOf(running);

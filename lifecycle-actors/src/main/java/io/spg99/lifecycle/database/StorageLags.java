@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 public final class StorageLags {
 
     /** @param unarchivedSince the time of the oldest commit that object storage lacks */
-    record Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {}
+    public record Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {}
 
     private final Clock clock;
     private final long walForSnapshot;
@@ -61,12 +61,12 @@ public final class StorageLags {
     }
 
     /** Returns the consumer of one Database actor's lag. An empty value removes that database from the gauges. */
-    Consumer<Optional<Lag>> databaseReporter() {
+    public Consumer<Optional<Lag>> databaseReporter() {
         Object key = new Object();
         return lag -> databases.compute(key, (same, before) -> lag.orElse(null));
     }
 
-    long walForSnapshot() {
+    public long walForSnapshot() {
         return walForSnapshot;
     }
 

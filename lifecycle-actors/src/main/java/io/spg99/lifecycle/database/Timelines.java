@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param abandoned the ids of the timelines of failed restores, until their objects are deleted
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
-record Timelines(
+public record Timelines(
         int firstGeneration,
         int recovery,
         Optional<Instant> replacedAt,
@@ -44,9 +44,10 @@ record Timelines(
             List.of());
 
     /** A timeline that was the database's from {@code since} until {@code replacement} happened. */
-    record Former(StoredBase base, Instant since, Instant until, Lsn end, long storedBytes, Replacement replacement) {}
+    public record Former(
+            StoredBase base, Instant since, Instant until, Lsn end, long storedBytes, Replacement replacement) {}
 
-    Timelines {
+    public Timelines {
         former = List.copyOf(former);
         abandoned = List.copyOf(abandoned);
     }

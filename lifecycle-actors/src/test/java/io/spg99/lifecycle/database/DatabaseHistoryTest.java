@@ -297,6 +297,7 @@ class DatabaseHistoryTest {
 
         world.restart();
 
+        world.replies.expectMessageClass(DatabaseReply.Unavailable.class);
         assertEquals(timeline, histories.nextSeal().request().timeline());
         restore(world);
         world.replies.expectMessageClass(DatabaseReply.Conflict.class);

@@ -11,6 +11,7 @@ import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
@@ -343,7 +344,7 @@ class HandoffTest {
         world.accepted();
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.say(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
+            world.report(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
         }
         await("chosen")
                 .until(() -> world.written().stream()
@@ -365,7 +366,7 @@ class HandoffTest {
         world.say(new PoolsEvent.Queue(3));
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.say(new GenerationEvent.Load(2, Duration.ofMillis(10L * second), 100L << 20, 0, 0));
+            world.report(new GenerationEvent.Load(2, Duration.ofMillis(10L * second), 100L << 20, 0, 0));
         }
         await("chosen")
                 .until(() -> world.written().stream()

@@ -53,18 +53,18 @@ import java.util.List;
 import java.util.Optional;
 
 /** One of everything that is written. */
-final class Samples {
+public final class Samples {
 
     static final Instant AT = Instant.parse("2026-11-22T09:00:00.123456Z");
-    static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");
-    static final Tunables TUNABLES =
+    public static final TimelineId TIMELINE = new TimelineId("0123456789abcdef0123456789abcdef");
+    public static final Tunables TUNABLES =
             new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
-    static final TimelineBase BASE = new TimelineBase(
+    public static final TimelineBase BASE = new TimelineBase(
             TIMELINE, 7_300_000_000_000_000_001L, 16 << 20, Lsn.parse("0/3000000"), new byte[] {1, 2, 3});
     static final WriterAddress WRITER = new WriterAddress("127.0.0.1", 5433);
 
     /** The timeline of a restore. */
-    static final Base RESTORED = new Base(
+    public static final Base RESTORED = new Base(
             "images/17.11/base.tar.zst",
             new TimelineBase(
                     new TimelineId("fedcba9876543210fedcba9876543210"),
@@ -151,7 +151,7 @@ final class Samples {
 
     private Samples() {}
 
-    static DatabaseSpec spec(String databaseId) {
+    public static DatabaseSpec spec(String databaseId) {
         return new DatabaseSpec(
                 databaseId, "app", "t1", "demo", "tnt_0123456789", Profile.L1, TIMELINE.value(), TUNABLES);
     }

@@ -21,6 +21,7 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.metrics.FakeMeterStore;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
@@ -317,6 +318,12 @@ final class World {
         // It was spawned, and begins when it likes.
         await().until(() -> events.containsKey(event.generation()));
         requireNonNull(events.get(event.generation())).tell(event);
+    }
+
+    /** Returns when the actor has handled the report. It reads the clock for that, so no time may pass meanwhile. */
+    void report(GenerationEvent.Load load) {
+        say(load);
+        deliver(new InternalMessage.Answered<>(-1, new Outcome.Failed<>("a stale answer, which the actor ignores")));
     }
 
     void say(QuorumEvent event) {

@@ -1,0 +1,213 @@
+package io.spg99.lifecycle.database.children;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
+import io.spg99.lifecycle.database.InternalMessage.GenerationTerminated;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+
+/**
+ * The generation children of a Database actor: the writer, and during a handoff the candidate that will replace it. A
+ * command for a child that does not exist is dropped.
+ */
+public final class Computes {
+
+    private record Child(int generation, ActorRef<GenerationCommand> ref) {}
+
+    private final DatabaseContext actor;
+    private final ChildSpawner spawner;
+    private final ActorRef<GenerationEvent> events;
+
+    /** The generation that is starting, serving or stopping. */
+    private Optional<Child> writer = Optional.empty();
+
+    private Optional<Child> candidate = Optional.empty();
+
+    /** When the writer became ready. */
+    private Optional<Instant> readySince = Optional.empty();
+
+    /** Why a writer that was ready is being killed. */
+    private Optional<String> killReason = Optional.empty();
+
+    public Computes(DatabaseContext actor, ChildSpawner spawner) {
+        this.actor = actor;
+        this.spawner = spawner;
+        this.events = actor.context().messageAdapter(GenerationEvent.class, FromGeneration::new);
+    }
+
+    // ---- the writer ---------------------------------------------------------------------------------------------
+
+    /** @param wantedSince since when a client has been waiting for the writer */
+    public void spawnWriterIfAbsent(Existing database, int generation, Optional<Instant> wantedSince) {
+        if (writer.isEmpty()) {
+            writer = Optional.of(spawn(database, generation, OptionalInt.empty(), database.failures(), wantedSince));
+            killReason = Optional.empty();
+        }
+    }
+
+    public boolean hasWriter() {
+        return writer.isPresent();
+    }
+
+    public boolean isWriter(int generation) {
+        return is(writer, generation);
+    }
+
+    /** Returns the writer's actor, for a callback on another thread. */
+    public Optional<ActorRef<GenerationCommand>> writerRef() {
+        return writer.map(Child::ref);
+    }
+
+    public Optional<ActorRef<GenerationCommand>> candidateRef() {
+        return candidate.map(Child::ref);
+    }
+
+    public void tellWriter(GenerationCommand command) {
+        writer.ifPresent(child -> child.ref().tell(command));
+    }
+
+    /** Kills the writer. It remains the writer until it has ended. */
+    public void killWriter() {
+        writer.ifPresent(child -> {
+            child.ref().tell(GenerationCommand.Kill.INSTANCE);
+            actor.timers().start(Timer.KILL_DEADLINE, actor.timings().killDeadline());
+        });
+    }
+
+    /** Kills a writer that was ready, and keeps the reason for the event that records its end. */
+    public void killReadyWriter(String reason) {
+        actor.log().warn("writer killed: {}", reason);
+        killReason = Optional.of(reason);
+        killWriter();
+    }
+
+    public Optional<String> killReason() {
+        return killReason;
+    }
+
+    /** Stops the actor of a writer that was killed and has not ended. */
+    public void onKillDeadline() {
+        writer.ifPresent(child -> actor.context().stop(child.ref()));
+    }
+
+    /** Kills the writer and forgets it. Its end need not be awaited, because its number is never used again. */
+    public void abandonWriter() {
+        tellWriter(GenerationCommand.Kill.INSTANCE);
+        writer = Optional.empty();
+    }
+
+    public void onWriterEnded() {
+        writer = Optional.empty();
+    }
+
+    public void markReady() {
+        readySince = Optional.of(actor.now());
+    }
+
+    public void clearReady() {
+        readySince = Optional.empty();
+    }
+
+    public boolean becameReadyWithin(Duration period) {
+        return readySince
+                .filter(since -> since.plus(period).isAfter(actor.now()))
+                .isPresent();
+    }
+
+    /** Puts an event of a child into the actor's mailbox again. */
+    public void redeliver(GenerationEvent event) {
+        events.tell(event);
+    }
+
+    // ---- the candidate ------------------------------------------------------------------------------------------
+
+    /**
+     * Spawns a standby of the current writer. No client waits for its start, because that writer still serves.
+     *
+     * @param failures the number of candidates that have failed before this one
+     */
+    public void spawnCandidate(Existing database, int generation, int failures) {
+        candidate = Optional.of(
+                spawn(database, generation, OptionalInt.of(database.generation()), failures, Optional.empty()));
+    }
+
+    /** Takes over the candidate that the previous incarnation of the actor left behind. Returns false if there is none. */
+    public boolean adoptCandidate(int generation) {
+        candidate = actor.services()
+                .relocation()
+                .adopt(actor.id(), generation, events)
+                .map(behavior -> spawn(generation, behavior));
+        return candidate.isPresent();
+    }
+
+    public boolean isCandidate(int generation) {
+        return is(candidate, generation);
+    }
+
+    public void tellCandidate(GenerationCommand command) {
+        candidate.ifPresent(child -> child.ref().tell(command));
+    }
+
+    /** Kills the candidate and forgets it, without waiting for its end. */
+    public void abandonCandidate() {
+        tellCandidate(GenerationCommand.Kill.INSTANCE);
+        candidate = Optional.empty();
+    }
+
+    public void onCandidateEnded() {
+        candidate = Optional.empty();
+    }
+
+    /** Makes the candidate the writer. */
+    public void promoteCandidate() {
+        writer = candidate;
+        candidate = Optional.empty();
+        killReason = Optional.empty();
+        markReady();
+    }
+
+    /** @param follows for a candidate, the generation of the writer that it follows */
+    private Child spawn(
+            Existing database, int generation, OptionalInt follows, int failures, Optional<Instant> wantedSince) {
+        DatabaseSpec spec = database.spec();
+        Base base = database.made();
+        GenerationSpec start = new GenerationSpec(
+                actor.id(),
+                spec.name(),
+                spec.roleName(),
+                base.image(),
+                base.timeline(),
+                generation,
+                database.configured(),
+                actor.services().profiles().apply(database.chosenProfile()),
+                follows,
+                failures,
+                wantedSince,
+                database.nextGeneration() - 1,
+                Optional.of(spec.tenant()));
+        // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
+        actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
+        return spawn(generation, actor.services().generation().apply(start, events));
+    }
+
+    private Child spawn(int generation, Behavior<GenerationCommand> behavior) {
+        return new Child(
+                generation,
+                spawner.spawn("generation-" + generation, behavior, dead -> new GenerationTerminated(generation)));
+    }
+
+    private static boolean is(Optional<Child> child, int generation) {
+        return child.filter(present -> present.generation() == generation).isPresent();
+    }
+}

@@ -1,0 +1,234 @@
+package io.spg99.lifecycle.database.children;
+
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.gateway.pool.FreezeEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.Database.Command;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.FromFreeze;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
+import io.spg99.lifecycle.database.InternalMessage.PoolsTerminated;
+import io.spg99.lifecycle.database.InternalMessage.Queue;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+
+/**
+ * The connection pools child of a Database actor, which knows the Gateways that use the database. It is spawned when it
+ * is first needed, and is then told the database's current state.
+ */
+public final class PoolsChild {
+
+    /**
+     * The writer of a booting database, once it accepts connections.
+     *
+     * @param open whether clients may use it
+     */
+    public record StartingWriter(WriterAddress address, boolean open) {}
+
+    private final DatabaseContext actor;
+    private final ChildSpawner spawner;
+    private final Supplier<Optional<StartingWriter>> startingWriter;
+    private final ActorRef<PoolsEvent> events;
+    private final ActorRef<FreezeEvent> freezeEvents;
+
+    private Optional<ActorRef<PoolsCommand>> child = Optional.empty();
+
+    /** @param startingWriter returns the writer of a booting database, once that writer accepts connections */
+    public PoolsChild(DatabaseContext actor, ChildSpawner spawner, Supplier<Optional<StartingWriter>> startingWriter) {
+        this.actor = actor;
+        this.spawner = spawner;
+        this.startingWriter = startingWriter;
+        this.events = actor.context().messageAdapter(PoolsEvent.class, PoolsChild::toCommand);
+        this.freezeEvents = actor.context().messageAdapter(FreezeEvent.class, FromFreeze::new);
+    }
+
+    private static Command toCommand(PoolsEvent event) {
+        return switch (event) {
+            case PoolsEvent.Demand demand -> Wake.INSTANCE;
+            case PoolsEvent.Idle idle -> new Idle(idle.generation());
+            case PoolsEvent.Queue queue -> new Queue(queue.clients());
+            case PoolsEvent.Activity activity -> new PassivationInspected(Optional.of(activity));
+        };
+    }
+
+    public boolean exists() {
+        return child.isPresent();
+    }
+
+    /** Does nothing if there is no child. */
+    public void tell(PoolsCommand command) {
+        child.ifPresent(pools -> pools.tell(command));
+    }
+
+    // ---- the writer ---------------------------------------------------------------------------------------------
+
+    /** Lets Gateways connect to a compute. They may not use it yet. */
+    public void announce(int generation, WriterAddress compute) {
+        tell(new PoolsCommand.WriterComing(generation, location(compute)));
+    }
+
+    /** Lets Gateways use the writer of the current generation. */
+    public void admitWriter(Existing database, WriterAddress writer) {
+        admit(database, database.generation(), database.runningProfile(), writer);
+    }
+
+    /** Lets Gateways use the candidate of a handoff. */
+    public void admitCandidate(Existing database, WriterAddress candidate) {
+        Profile profile = database.scaling().preparing().orElse(database.chosenProfile());
+        admit(database, database.scaling().candidate(), profile, candidate);
+    }
+
+    private void admit(Existing database, int generation, Profile profile, WriterAddress writer) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.SetServerConnections(
+                actor.services().profiles().apply(profile).serverConnections()));
+        tell(new PoolsCommand.WriterReady(generation, location(writer)));
+    }
+
+    private static WriterLocation location(WriterAddress writer) {
+        return new WriterLocation(writer.host(), writer.port(), writer.socket().map(Path::toString));
+    }
+
+    /** Holds new transactions back. An unused database needs this too, because a client may arrive meanwhile. */
+    public void freeze(Existing database, Duration limit) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.Freeze(limit, freezeEvents));
+    }
+
+    // ---- refusing clients ---------------------------------------------------------------------------------------
+
+    /**
+     * Refuses the clients that wait now. The pools report their demand only once, so they would otherwise wait in vain.
+     * Later clients wake the database.
+     */
+    public void refuseWaiting(Existing database) {
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "57P03",
+                "database \"" + database.spec().name() + "\" was stopped by request while it was starting",
+                "Connect again to start it.")));
+        tell(PoolsCommand.Admit.INSTANCE);
+    }
+
+    /** Refuses all clients until the pools are told to admit them again. */
+    public void refuseAfterFailedWake(Existing database) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "58000",
+                "database \"" + database.spec().name() + "\" cannot be started",
+                "Try again in " + actor.timings().errorPause().toSeconds()
+                        + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
+    }
+
+    /** Refuses all clients until the pools are told to admit them again. */
+    public void refuseUnrecoverable(Existing database) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "58000",
+                "database \"" + database.spec().name() + "\" cannot be recovered from object storage",
+                "The database's last_error, which 'spg99 db show' prints, has the cause.")));
+    }
+
+    public void refuseDuringDeletion() {
+        tell(new PoolsCommand.Refuse(
+                new LeaseEvent.Refused("57P03", "database is being deleted", "Use another database.")));
+    }
+
+    // ---- activity -----------------------------------------------------------------------------------------------
+
+    /** Asks for the pools' activity. The result is empty if there is no child or no answer. It never fails. */
+    public CompletionStage<Optional<PoolsEvent.Activity>> activity() {
+        return child.map(pools -> AskPattern.<PoolsCommand, PoolsEvent.Activity>ask(
+                                pools,
+                                PoolsCommand.GetActivity::new,
+                                actor.timings().activityTimeout(),
+                                actor.context().getSystem().scheduler())
+                        .handle((activity, failure) -> Optional.ofNullable(activity)))
+                .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    /** Sends the result of {@link #activity} to the actor, as the message that {@code inspected} makes of it. */
+    public void inspectActivity(Function<Optional<PoolsEvent.Activity>, Command> inspected) {
+        actor.context()
+                .pipeToSelf(
+                        activity(),
+                        (activity, failure) -> inspected.apply(activity == null ? Optional.empty() : activity));
+    }
+
+    /** Returns true if the pools have reported a lease, a waiting client or a connection. */
+    public static boolean isInUse(Optional<PoolsEvent.Activity> activity) {
+        return activity.filter(known -> known.leases() > 0 || known.waiting() > 0 || known.connections() > 0)
+                .isPresent();
+    }
+
+    /** Like {@link #isInUse}, but also true if the pools exist and have not answered. */
+    public boolean mayBeInUse(Optional<PoolsEvent.Activity> activity) {
+        return isInUse(activity) || (activity.isEmpty() && exists());
+    }
+
+    // ---- spawning -----------------------------------------------------------------------------------------------
+
+    public void spawnIfAbsent(Existing database) {
+        if (exists()) {
+            return;
+        }
+        child = Optional.of(spawner.spawn("pools", actor.services().pools().apply(events), PoolsTerminated::new));
+        tell(new PoolsCommand.Ended(lastEnded(database)));
+        tell(new PoolsCommand.SetIdleTimeout(database.spec().tunables().idleTimeout()));
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            refuseDuringDeletion();
+        } else if (database.lifecycle() == Lifecycle.READY
+                && !database.scaleState().pastTheWriter()) {
+            admitWriter(database, database.writer().orElseThrow());
+        } else if (database.lifecycle() == Lifecycle.BOOTING) {
+            startingWriter.get().ifPresent(starting -> {
+                if (starting.open()) {
+                    admitWriter(database, starting.address());
+                } else {
+                    announce(database.generation(), starting.address());
+                }
+            });
+        }
+    }
+
+    /** No number is used twice, so all generations before the newest have ended. If none runs, the newest has too. */
+    private static int lastEnded(Existing database) {
+        return switch (database.lifecycle()) {
+            case BOOTING, READY, STOPPING -> database.generation() - 1;
+            case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> database.generation();
+        };
+    }
+
+    /** Starts {@link Timer#RESPAWN_POOLS} if {@code dead} was the current child. */
+    public void onTerminated(ActorRef<PoolsCommand> dead) {
+        if (child.filter(dead::equals).isPresent()) {
+            actor.log()
+                    .error("the actor of the connection pools failed: restarting it in {}", ChildSpawner.RESPAWN_AFTER);
+            child = Optional.empty();
+            actor.timers().start(Timer.RESPAWN_POOLS, ChildSpawner.RESPAWN_AFTER);
+        }
+    }
+
+    /** Replaces a dead child at once only if a writer serves. Otherwise the next use spawns one. */
+    public Step.Go onRespawnDue(Existing database) {
+        return database.lifecycle() == Lifecycle.READY && !database.scaleState().pastTheWriter()
+                ? Step.act(() -> spawnIfAbsent(database))
+                : actor.ignoreStale(Timer.RESPAWN_POOLS);
+    }
+}

@@ -1,0 +1,169 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.provisioning.Removal;
+import io.spg99.lifecycle.database.status.CatalogProjection;
+import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineDisposal;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Deletes what {@link HistoryPlan} says has expired: old history, former timelines, and the database itself. */
+public final class Expiry {
+
+    /** Timers do not take a year, and a clock may be set. */
+    private static final Duration LONGEST_WAIT = Duration.ofHours(1);
+
+    private final DatabaseContext actor;
+    private final StorageProgress storage;
+    private final CatalogProjection projection;
+    private final Removal removal;
+    private final TimelineDisposal disposal;
+
+    private boolean trimming;
+    private boolean deletingFormer;
+
+    /** Work that has failed is not repeated before these times. */
+    private Instant trimPause = Instant.MIN;
+
+    private Instant formerPause = Instant.MIN;
+
+    public Expiry(
+            DatabaseContext actor,
+            StorageProgress storage,
+            CatalogProjection projection,
+            Removal removal,
+            TimelineDisposal disposal) {
+        this.actor = actor;
+        this.storage = storage;
+        this.projection = projection;
+        this.removal = removal;
+        this.disposal = disposal;
+    }
+
+    /** Returns the step that deletes the database, if it has expired. */
+    Optional<Step.Go> deleteIfExpired(Existing database) {
+        return plan(database)
+                .expiresAt()
+                .filter(time -> !time.isAfter(actor.now()))
+                .map(time -> removal.begin("the database has expired"));
+    }
+
+    private HistoryPlan plan(Existing database) {
+        return new HistoryPlan(database, storage.known(database));
+    }
+
+    /** Starts what is due, and sets the timer for the rest. A restore in progress keeps the moment that it needs. */
+    void proceed(Existing database) {
+        HistoryPlan plan = plan(database);
+        Instant now = actor.now();
+        boolean may = database.lifecycle() != Lifecycle.CREATING
+                && !TimelineFacts.isBeingReplaced(database, actor.services());
+        Optional<Instant> former =
+                plan.formerDueAt().filter(due -> may && !deletingFormer).map(due -> later(due, formerPause));
+        Optional<Instant> trim =
+                plan.trimDueAt().filter(due -> may && !trimming).map(due -> later(due, trimPause));
+        if (former.filter(due -> !due.isAfter(now)).isPresent()) {
+            deleteFormer(plan);
+        } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
+            trim(plan, now);
+        }
+        Stream.of(plan.expiresAt(), former, trim)
+                .flatMap(Optional::stream)
+                .filter(due -> due.isAfter(now))
+                .min(Comparator.naturalOrder())
+                .ifPresent(due -> actor.timers()
+                        .start(Timer.EXPIRY, Collections.min(List.of(Duration.between(now, due), LONGEST_WAIT))));
+    }
+
+    private static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
+    }
+
+    private void trim(HistoryPlan plan, Instant now) {
+        trimming = true;
+        TimelineBase base = plan.oldest().timeline();
+        Instant keepFrom = now.minus(plan.retention());
+        actor.pipe(
+                () -> actor.histories().collect(base, keepFrom),
+                outcome -> new HistoryEvent.Collected(
+                        base.timeline(), keepFrom, plan.retention(), plan.snapshotEnd(), outcome));
+    }
+
+    Step.Go onCollected(Existing database, HistoryEvent.Collected collected) {
+        trimming = false;
+        Instant now = actor.now();
+        if (!(collected.outcome() instanceof Outcome.Ok<Retained> ok)) {
+            actor.log().warn("cannot delete old history, will retry: reason={}", Outcome.why(collected.outcome()));
+            trimPause = now.plus(actor.timings().errorPause());
+            return Step.NOTHING;
+        }
+        Retained retained = ok.value();
+        Instant keptFrom = later(
+                collected.keptFrom(),
+                storage.known(database).trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN));
+        storage.onTrimmed(
+                database,
+                new Measures.Trim(
+                        collected.timeline().value(),
+                        now,
+                        collected.retention(),
+                        keptFrom,
+                        retained.earliest(),
+                        collected.snapshotEnd(),
+                        retained.storedBytes(),
+                        retained.again()),
+                retained.liveBytes());
+        return projection.onMeasured(database);
+    }
+
+    /** No Safekeeper has had the timeline of a failed restore. */
+    private void deleteFormer(HistoryPlan plan) {
+        deletingFormer = true;
+        Optional<TimelineId> abandoned = plan.abandoned();
+        TimelineId timeline = abandoned.orElseGet(() -> plan.oldest().timeline().timeline());
+        actor.pipe(
+                () -> abandoned.isPresent()
+                        ? actor.services().timelines().delete(timeline)
+                        : disposal.delete(plan.oldest()),
+                outcome -> new HistoryEvent.FormerDeleted(timeline, outcome));
+    }
+
+    Step.Go onFormerDeleted(Existing database, HistoryEvent.FormerDeleted deleted) {
+        deletingFormer = false;
+        if (deleted.outcome() instanceof Outcome.Failed<?> failed) {
+            actor.log()
+                    .warn(
+                            "cannot delete a former timeline, will retry: timeline={} reason={}",
+                            deleted.timeline(),
+                            failed.reason());
+            formerPause = actor.now().plus(actor.timings().errorPause());
+            return Step.NOTHING;
+        }
+        // The deletion is repeated, and then persisted, once the timeline of a restore has been created.
+        return database.lifecycle() == Lifecycle.CREATING
+                ? Step.NOTHING
+                : Step.go(
+                        "a former timeline was deleted",
+                        state -> {},
+                        new FormerTimelineDeleted(deleted.timeline().value(), actor.now()));
+    }
+}

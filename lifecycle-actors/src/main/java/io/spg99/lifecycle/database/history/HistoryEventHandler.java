@@ -1,0 +1,112 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.writer.Stopping;
+import java.util.Optional;
+
+/**
+ * Passes the messages about a database's history to the parts that they concern. After each of them, and after every
+ * persisted event, it lets those parts take their next step.
+ */
+public final class HistoryEventHandler {
+
+    private final DatabaseContext actor;
+    private final Stopping stopping;
+    private final Archiving archiving;
+    private final Restoration restoration;
+    private final Expiry expiry;
+
+    public HistoryEventHandler(
+            DatabaseContext actor, Stopping stopping, Archiving archiving, Restoration restoration, Expiry expiry) {
+        this.actor = actor;
+        this.stopping = stopping;
+        this.archiving = archiving;
+        this.restoration = restoration;
+        this.expiry = expiry;
+    }
+
+    /** Lets the parts look at the state after the current message. */
+    public void proceedLater() {
+        actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
+    }
+
+    public Step.Go onEvent(Existing database, HistoryEvent event) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.act(() -> onDeleting(database));
+        }
+        if (!(event instanceof HistoryEvent.Proceed)) {
+            proceedLater();
+        }
+        return switch (event) {
+            case HistoryEvent.Proceed proceed -> proceed(database);
+            case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
+            case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
+            case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
+            case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
+            case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
+        };
+    }
+
+    /** A step that persists something ends the round, and its events begin the next. */
+    private Step.Go proceed(Existing database) {
+        archiving.watchDeadlines(database);
+        if (stopping.isLeaving()) {
+            return database.isAsleep() ? Step.NOTHING : archiving.proceed(database, false);
+        }
+        Optional<Step.Go> deletion = expiry.deleteIfExpired(database);
+        if (deletion.isPresent()) {
+            return deletion.get();
+        }
+        expiry.proceed(database);
+        Step.Go restore = restoration.proceed(database);
+        if (!restore.events().isEmpty() || !hasQuorum(database)) {
+            return restore;
+        }
+        restore.then().accept(database);
+        return archiving.proceed(database, restoration.holdsWakes(database));
+    }
+
+    private boolean hasQuorum(Existing database) {
+        return database.lifecycle() != Lifecycle.CREATING && !TimelineFacts.needsRecovery(database, actor.services());
+    }
+
+    public Step.Go onElapsed(Existing database, Timer timer) {
+        proceedLater();
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Step.NOTHING;
+        }
+        return switch (timer) {
+            case ARCHIVE -> Step.act(() -> archiving.onUploadDue(database));
+            case FIND_END ->
+                Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
+            case RESTORE_DEADLINE -> restoration.onDeadline(database);
+            case RESTORE_ANSWER -> Step.act(() -> restoration.answer(database));
+            default -> Step.NOTHING; // The other timers only end a wait.
+        };
+    }
+
+    /** The next incarnation of the actor continues a restore. */
+    public void onLeave(Existing database) {
+        restoration.answer(database);
+        archiving.flush(database);
+    }
+
+    /** Returns true if the actor, which could now stop, stays to archive the last WAL of its writer. */
+    public boolean staysToArchive(Existing database) {
+        return archiving.finish(database);
+    }
+
+    private void onDeleting(Existing database) {
+        archiving.forget();
+        archiving.giveUp(database);
+        restoration.answer(new DatabaseReply.Conflict("the database is being deleted"));
+    }
+}

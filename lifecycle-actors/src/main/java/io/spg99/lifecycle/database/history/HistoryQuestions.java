@@ -1,0 +1,133 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.timeline.Window;
+import io.spg99.lifecycle.model.Moment;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Answers where a moment is in a database's history, and what that history holds. Neither wakes the database. */
+public final class HistoryQuestions {
+
+    /** Shorter than the API's limit for a request, so that the caller learns the cause. */
+    private static final Duration LOCATE_LIMIT = Duration.ofSeconds(8);
+
+    /** A listing that lacks the last seconds is better than none. */
+    private static final Duration SHOW_LIMIT = Duration.ofSeconds(2);
+
+    /** Commit times come from the writer's clock, which may be behind the actor's. */
+    private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
+
+    private final DatabaseContext actor;
+    private final StorageProgress storage;
+    private final Archiving archiving;
+
+    public HistoryQuestions(DatabaseContext actor, StorageProgress storage, Archiving archiving) {
+        this.actor = actor;
+        this.storage = storage;
+        this.archiving = archiving;
+    }
+
+    public void onLocate(Existing database, Database.Locate locate) {
+        Optional<HistoryReply> refusal = refusal(database)
+                .or(() -> actor.services().historyServices().whyNoSeals().get().map(HistoryReply.Conflict::new));
+        if (refusal.isPresent()) {
+            actor.answer(locate.replyTo(), refusal.get());
+        } else if (isArchived(database, locate.moment())) {
+            actor.answer(locate.replyTo(), locate(database, locate.moment(), actor.now()));
+        } else {
+            Instant asked = actor.now();
+            archiving.catchUp(
+                    database,
+                    LOCATE_LIMIT,
+                    true,
+                    (state, caughtUp) -> actor.answer(
+                            locate.replyTo(),
+                            refusal(state)
+                                    .orElseGet(
+                                            () -> caughtUp ? locate(state, locate.moment(), asked) : notArchived())));
+        }
+    }
+
+    /** Such a moment can be restored even while the Safekeepers are away. */
+    private boolean isArchived(Existing database, Moment moment) {
+        Measures known = storage.known(database);
+        Instant archivedAt = Window.archivedAt(database, known);
+        return moment.lsn()
+                        .filter(lsn -> !lsn.isAfter(Window.archivedEnd(database, known)))
+                        .isPresent()
+                || moment.time()
+                        .filter(time -> time.isBefore(archivedAt.minus(CLOCK_SKEW)))
+                        .isPresent();
+    }
+
+    private HistoryReply locate(Existing database, Moment moment, Instant asked) {
+        Window window = Window.of(database, storage.known(database), asked, asked);
+        return window.find(database.spec(), moment)
+                .<HistoryReply>map(HistoryReply.Located::new)
+                .orElseGet(window::outside);
+    }
+
+    private HistoryReply notArchived() {
+        return new HistoryReply.Unavailable("the database's latest commits are not in object storage yet: "
+                + archiving.lastFailure().orElse("the Safekeepers or the Pageserver are slow or cannot be reached")
+                + ". Try again, or choose an earlier moment");
+    }
+
+    public void onShow(Existing database, Database.ShowHistory show) {
+        Optional<HistoryReply> refusal = refusal(database);
+        if (refusal.isPresent()) {
+            actor.answer(show.replyTo(), refusal.get());
+            return;
+        }
+        Instant asked = actor.now();
+        // After a recovery, the answer must wait for the seal: only that tells where the archive ends.
+        Duration limit = TimelineFacts.needsRecovery(database, actor.services()) ? LOCATE_LIMIT : SHOW_LIMIT;
+        archiving.catchUp(database, limit, false, (state, caughtUp) -> {
+            CompletionStage<Void> unused =
+                    list(state, show, caughtUp, asked).thenAccept(reply -> actor.answer(show.replyTo(), reply));
+        });
+    }
+
+    /** Lists the history that is archived already. The result never fails, and does not need the actor. */
+    public CompletionStage<HistoryReply> listArchived(Existing database, Database.ShowHistory show) {
+        return list(database, show, false, actor.now());
+    }
+
+    private CompletionStage<HistoryReply> list(
+            Existing database, Database.ShowHistory show, boolean caughtUp, Instant asked) {
+        Optional<HistoryReply> refusal = refusal(database);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedStage(refusal.get());
+        }
+        Measures known = storage.known(database);
+        Instant latest = caughtUp ? asked : Window.archivedAt(database, known);
+        Window window = Window.of(database, known, asked, latest);
+        return new HistoryListing(actor.histories(), database, window, show.before(), show.limit())
+                .read()
+                .handle((history, failure) -> history != null
+                        ? new HistoryReply.Shown(history)
+                        : new HistoryReply.Unavailable(
+                                "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure))));
+    }
+
+    private Optional<HistoryReply> refusal(Existing database) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Optional.of(new HistoryReply.Conflict("the database is being deleted"));
+        }
+        return database.base().isEmpty()
+                ? Optional.of(new HistoryReply.Conflict("the database is still being created"))
+                : Optional.empty();
+    }
+}

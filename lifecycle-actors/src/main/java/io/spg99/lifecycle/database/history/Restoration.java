@@ -1,0 +1,292 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.timeline.Window;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Gives a database another timeline: for a restore or a reset, and after the platform was recovered from its bucket.
+ *
+ * <pre>
+ * RestoreStarted -> seal, while the writer serves -> transactions finish, new ones wait -> writer killed
+ *                -> promises on the old timeline, and its end archived -> TimelineReplaced -> TimelineCreated -> wake
+ * </pre>
+ *
+ * The promises keep an old writer that still runs somewhere from acknowledging a commit. A recovery has no writer and
+ * no Safekeepers to ask, so it goes from the seal to {@code TimelineReplaced}. Only the two ends are persisted: an actor
+ * that recovers asks for the seal again, and gets the same result.
+ */
+public final class Restoration {
+
+    /** The time that running transactions get. Their work is about to be undone, so it only spares them an error. */
+    private static final Duration DRAIN = Duration.ofMillis(300);
+
+    /** After this time the restore fails, and clients continue on the old timeline. */
+    private static final Duration SWITCH_LIMIT = Duration.ofSeconds(25);
+
+    /** Shorter than the API's limit for a request. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(20);
+
+    private static final int MOST_ATTEMPTS = 8;
+
+    /** Each of them is in the actor's state. */
+    private static final int MOST_FORMER_TIMELINES = 1000;
+
+    private sealed interface Stage {}
+
+    /** No seal is running. If one is needed, it begins when {@link Timer#RESTORE_PAUSE} is over. */
+    private record Idle() implements Stage {}
+
+    private record Sealing(TimelineId timeline) implements Stage {}
+
+    /** @param frozen the pools were told to hold new transactions back */
+    private record Switching(Sealed sealed, boolean frozen) implements Stage {}
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final StorageProgress storage;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final Archiving archiving;
+    private final TimelineSwitch timelineSwitch;
+
+    private Stage stage = new Idle();
+    private int failures;
+    private Optional<ActorRef<DatabaseReply>> caller = Optional.empty();
+
+    public Restoration(
+            DatabaseContext actor,
+            PoolsChild pools,
+            StorageProgress storage,
+            DatabaseStatus status,
+            Stopping stopping,
+            Archiving archiving,
+            TimelineSwitch timelineSwitch) {
+        this.actor = actor;
+        this.pools = pools;
+        this.storage = storage;
+        this.status = status;
+        this.stopping = stopping;
+        this.archiving = archiving;
+        this.timelineSwitch = timelineSwitch;
+    }
+
+    /** Returns true while no writer may start on the current timeline. */
+    public boolean holdsWakes(Existing database) {
+        return stage instanceof Switching || TimelineFacts.needsRecovery(database, actor.services());
+    }
+
+    public Step.Go onRestore(Existing database, Database.Restore restore) {
+        Optional<String> refusal = refusal(database);
+        if (refusal.isPresent()) {
+            return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
+        }
+        return Step.go(
+                "restore requested",
+                state -> {
+                    failures = 0;
+                    caller = Optional.of(restore.replyTo());
+                    actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+                },
+                new RestoreStarted(SealPlans.id(UUID.randomUUID()).value(), restore.from(), actor.now()));
+    }
+
+    private Optional<String> refusal(Existing database) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return Optional.of("the database is being deleted");
+        }
+        if (TimelineFacts.isBeingReplaced(database, actor.services())) {
+            return Optional.of("the database is being restored already: wait until that is over");
+        }
+        if (database.lifecycle() == Lifecycle.CREATING) {
+            return Optional.of("the database is still being created");
+        }
+        return database.timelines().former().size() < MOST_FORMER_TIMELINES
+                ? Optional.empty()
+                : Optional.of(
+                        "the database's history has " + MOST_FORMER_TIMELINES
+                                + " restores, which is the limit: shorten its history_retention, or wait until some have left it");
+    }
+
+    /** Tells the caller how things stand, if one waits. */
+    void answer(Existing database) {
+        answer(status.accepted(database));
+    }
+
+    void answer(DatabaseReply reply) {
+        caller.ifPresent(replyTo -> actor.answer(replyTo, reply));
+        caller = Optional.empty();
+        actor.timers().cancel(Timer.RESTORE_ANSWER);
+    }
+
+    Step.Go proceed(Existing database) {
+        if (!TimelineFacts.isBeingReplaced(database, actor.services())) {
+            return Step.act(() -> answer(database));
+        }
+        boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
+        return switch (stage) {
+            case Idle idle ->
+                paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(this::seal));
+            case Sealing sealing -> Step.NOTHING;
+            case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
+        };
+    }
+
+    // ---- the seal -----------------------------------------------------------------------------------------------
+
+    /** A recovery drops a restore that was in progress, because the lost platform may have written to its timeline. */
+    private Optional<SealRequest> request(Existing database) {
+        Measures known = storage.known(database);
+        return TimelineFacts.needsRecovery(database, actor.services())
+                ? Optional.of(
+                        SealPlans.recovery(database, known, actor.services().recovery()))
+                : database.timelines().restoring().map(restore -> SealPlans.restore(database, known, restore));
+    }
+
+    private void seal(SealRequest request) {
+        stage = new Sealing(request.timeline());
+        actor.pipe(
+                () -> actor.histories().seal(request),
+                outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
+    }
+
+    Step.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
+        if (!stage.equals(new Sealing(ended.timeline()))) {
+            return actor.ignoreStale(ended);
+        }
+        return switch (ended.outcome()) {
+            case Outcome.Failed<HistoryAnswer.OfSeal> failed -> onSealFailed(database, failed.reason(), false);
+            case Outcome.Ok<HistoryAnswer.OfSeal> ok ->
+                switch (ok.value()) {
+                    case HistoryAnswer.SealRefused refused -> onSealFailed(database, refused.reason(), true);
+                    case HistoryAnswer.SealMade made ->
+                        Step.act(() -> {
+                            stage = new Switching(made.sealed(), false);
+                            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+                        });
+                };
+        };
+    }
+
+    /** A recovery never gives up, because the database has nothing else. */
+    private Step.Go onSealFailed(Existing database, String reason, boolean refused) {
+        failures++;
+        actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
+        boolean recovery = TimelineFacts.needsRecovery(database, actor.services());
+        if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
+            return fail(reason);
+        }
+        stage = new Idle();
+        status.setRestoreTrouble(
+                Optional.of((recovery ? "cannot recover the database: " : "the restore is delayed: ") + reason));
+        if (refused) {
+            pools.refuseUnrecoverable(database);
+        }
+        Duration pause =
+                refused ? actor.timings().errorPause() : actor.timings().backOff(failures);
+        return Step.act(() -> actor.timers().start(Timer.RESTORE_PAUSE, pause));
+    }
+
+    // ---- the switch ---------------------------------------------------------------------------------------------
+
+    private Step.Go switchOver(Existing database, Switching switching) {
+        if (TimelineFacts.needsRecovery(database, actor.services())) {
+            return replace(
+                    database,
+                    switching.sealed(),
+                    Optional.empty(),
+                    switching.sealed().cut());
+        }
+        if (archiving.isComplete(database)) {
+            Optional<Source> from = database.timelines()
+                    .restoring()
+                    .map(restore -> restore.from().source());
+            return replace(database, switching.sealed(), from, Window.archivedEnd(database, storage.known(database)));
+        }
+        if (!switching.frozen()
+                && stopping.canDrain(database)
+                && !database.scaleState().hasCandidate()) {
+            stage = new Switching(switching.sealed(), true);
+            pools.freeze(database, SWITCH_LIMIT);
+            actor.timers().start(Timer.RESTORE_PAUSE, DRAIN);
+            return Step.NOTHING;
+        }
+        return stopping.stopForRestore(database);
+    }
+
+    /** Returns true if the pools' next report on a freeze is for the restore. */
+    public boolean isDraining(Existing database) {
+        return stage instanceof Switching switching
+                && switching.frozen()
+                && database.lifecycle() == Lifecycle.READY
+                && !database.scaleState().frozen();
+    }
+
+    public void onDrained() {
+        actor.timers().cancel(Timer.RESTORE_PAUSE);
+    }
+
+    /** @param from empty for a recovery */
+    private Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
+        return timelineSwitch.replace(database, sealed, from, formerEnd).andThen(state -> end());
+    }
+
+    private void end() {
+        stage = new Idle();
+        status.setRestoreTrouble(Optional.empty());
+        actor.timers().cancel(Timer.RESTORE_PAUSE);
+        actor.timers().cancel(Timer.RESTORE_DEADLINE);
+    }
+
+    // ---- a restore that fails -----------------------------------------------------------------------------------
+
+    Step.Go onDeadline(Existing database) {
+        if (!(stage instanceof Switching) || TimelineFacts.needsRecovery(database, actor.services())) {
+            return actor.ignoreStale(Timer.RESTORE_DEADLINE);
+        }
+        String cause = archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer");
+        return fail("the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause)
+                .andThen(state -> {
+                    if (state.isAsleep()) {
+                        stopping.onStopped();
+                    }
+                });
+    }
+
+    /**
+     * {@link Expiry} deletes the new timeline, and only after this event. Another incarnation of the actor may have
+     * completed the restore meanwhile, and the journal then refuses the event.
+     */
+    private Step.Go fail(String cause) {
+        end();
+        String reason = "the restore has failed, and the database is unchanged: " + cause;
+        return Step.go(
+                reason, state -> answer(new DatabaseReply.Conflict(reason)), new RestoreFailed(reason, actor.now()));
+    }
+}

@@ -1,0 +1,86 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.provisioning.Creation;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineDisposal;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The last step of a {@link Restoration}: it makes a sealed timeline the database's current one. */
+public final class TimelineSwitch {
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final StorageProgress storage;
+    private final TimelineDisposal disposal;
+    private final Creation creation;
+    private final Runnable forgetTimeline;
+
+    /** @param forgetTimeline makes every part of the actor drop what it knows of the former timeline */
+    public TimelineSwitch(
+            DatabaseContext actor,
+            PoolsChild pools,
+            StorageProgress storage,
+            TimelineDisposal disposal,
+            Creation creation,
+            Runnable forgetTimeline) {
+        this.actor = actor;
+        this.pools = pools;
+        this.storage = storage;
+        this.disposal = disposal;
+        this.creation = creation;
+        this.forgetTimeline = forgetTimeline;
+    }
+
+    /**
+     * Returns the step that persists the new timeline and then creates it on the Safekeepers.
+     *
+     * @param from empty for a recovery
+     */
+    Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
+        Instant now = actor.now();
+        Measures known = storage.known(database);
+        Replacement replacement = SealPlans.replacement(database.spec(), from, sealed);
+        long inherited = known.live().map(live -> live.own() + live.shared()).orElse(0L);
+        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), inherited));
+        int lastGeneration = Math.max(
+                database.nextGeneration() - 1,
+                known.archive().map(Measures.Archive::promised).orElse(0));
+        return Step.go(
+                replacement.kind().name().toLowerCase(Locale.ROOT) + " to " + replacement.toLsn(),
+                state -> onReplaced(state, database.made(), from.isPresent()),
+                new TimelineReplaced(
+                        StoredBase.of(SealPlans.base(sealed)),
+                        actor.services().recovery(),
+                        lastGeneration,
+                        formerEnd,
+                        known.storedBytes().orElse(0L),
+                        replacement,
+                        known.trim().map(measures::with).orElse(measures),
+                        now));
+    }
+
+    private void onReplaced(Existing database, Base former, boolean restored) {
+        forgetTimeline.run();
+        pools.tell(PoolsCommand.Admit.INSTANCE);
+        if (restored) {
+            disposal.deleteFromSafekeepers(former);
+        }
+        creation.resume(database);
+    }
+}

@@ -1,0 +1,34 @@
+package io.spg99.lifecycle.database.message;
+
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/** The messages that a Database actor's history parts send to it. A result for another timeline is stale. */
+public sealed interface HistoryEvent {
+
+    /** The state has changed or a timer has ended, so a part may have a step to take. */
+    enum Proceed implements HistoryEvent {
+        INSTANCE
+    }
+
+    /** @param callers the number of the last caller that waited when the quorum was asked; 0 for a regular upload */
+    record Confirmed(long callers, Instant at, Outcome<Optional<QuorumEvent.Advanced>> outcome)
+            implements HistoryEvent {}
+
+    record Archived(Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
+
+    record SealEnded(TimelineId timeline, Outcome<HistoryAnswer.OfSeal> outcome) implements HistoryEvent {}
+
+    record Collected(
+            TimelineId timeline, Instant keptFrom, Duration retention, Lsn snapshotEnd, Outcome<Retained> outcome)
+            implements HistoryEvent {}
+
+    record FormerDeleted(TimelineId timeline, Outcome<Done> outcome) implements HistoryEvent {}
+}

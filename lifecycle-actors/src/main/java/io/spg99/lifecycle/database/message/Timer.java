@@ -1,0 +1,49 @@
+package io.spg99.lifecycle.database.message;
+
+/** The timers of a Database actor. Each arrives as an {@code Elapsed} message. */
+public enum Timer {
+    /** The next attempt of a creation, wake or deletion is due. */
+    RETRY,
+    /** The starting writer has not become ready in time. */
+    BOOT_DEADLINE,
+    /** The Safekeepers should now follow the starting writer. */
+    FOLLOW,
+    /** The writer has not reported on its maintenance for too long. */
+    MAINTENANCE_SILENCE,
+    /** The writer has not stopped cleanly in time. */
+    STOP_DEADLINE,
+    /** The killed writer has not ended in time. */
+    KILL_DEADLINE,
+    /** Running transactions have had their time to finish before the database leaves this node. */
+    LEAVE_DRAINED,
+    /** The actor must stop now, whatever its children are doing. */
+    LEAVE_DEADLINE,
+    /** The actor that leaves has waited long enough for the upload of its writer's last WAL. */
+    LAST_UPLOAD,
+    /** Clients may again wake a database that is in {@code error}. */
+    ERROR_PAUSE,
+    /** The database has been stopped for long enough that its actor may leave memory. */
+    PASSIVATE,
+    /** The timeline may have moved to another Pageserver, which must then learn where the WAL ends. */
+    CHECK_PAGESERVER,
+    RESPAWN_POOLS,
+    RESPAWN_QUORUM,
+    /** The catalog must now be told of a wake, even if the wake is not over. */
+    TELL_WAKE,
+    /** The WAL that is not in object storage yet is to be uploaded. */
+    ARCHIVE,
+    /** The end of the WAL is to be asked for, for the first time or again. */
+    FIND_END,
+    /** A caller has waited long enough for the archive. */
+    CATCH_UP_DEADLINE,
+    /** Transactions have had their time to finish before a restore, or a failed step of it is due again. */
+    RESTORE_PAUSE,
+    /** A restore has held clients back for too long. */
+    RESTORE_DEADLINE,
+    /** The caller of a restore is answered although the restore goes on. */
+    RESTORE_ANSWER,
+    /** Old history, or the whole database, has expired. */
+    EXPIRY,
+    /** A failed write to the catalog is due again. */
+    PROJECT
+}

@@ -1,0 +1,182 @@
+package io.spg99.lifecycle.database.provisioning;
+
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.RetryingRequests;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Creates a database: first its base image or, for a branch, its seal, and then its timeline on the Safekeepers. Each step is persisted, so an actor
+ * that recovers continues with the rest.
+ */
+public final class Creation {
+
+    /** The most callers that may wait for a creation at the same time: one API request and its repetitions. */
+    private static final int MAX_CALLERS = 16;
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final QuorumChild quorum;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final ClientDemand demand;
+
+    /** The callers that wait for the end of the creation. */
+    private final List<ActorRef<DatabaseReply>> callers = new ArrayList<>();
+
+    public Creation(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            QuorumChild quorum,
+            DatabaseStatus status,
+            Stopping stopping,
+            ClientDemand demand) {
+        this.actor = actor;
+        this.requests = requests;
+        this.quorum = quorum;
+        this.status = status;
+        this.stopping = stopping;
+        this.demand = demand;
+    }
+
+    /** Begins once {@link DatabaseCreated} is persisted. */
+    public void begin(Existing database, ActorRef<DatabaseReply> replyTo) {
+        addCaller(replyTo);
+        resume(database);
+    }
+
+    public Step.Go onCreateAgain(Existing database, ActorRef<DatabaseReply> replyTo) {
+        return switch (database.lifecycle()) {
+            case CREATING -> Step.act(() -> addCaller(replyTo));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, STOPPED, BOOTING, READY, STOPPING, ERROR, DELETED ->
+                actor.reply(replyTo, status.accepted(database));
+        };
+    }
+
+    private void addCaller(ActorRef<DatabaseReply> caller) {
+        if (callers.size() < MAX_CALLERS) {
+            callers.add(caller);
+        } else {
+            actor.answer(
+                    caller,
+                    new DatabaseReply.Unavailable(
+                            "too many requests are waiting for this database to be created: try again in a moment"));
+        }
+    }
+
+    void answerCallers(DatabaseReply reply) {
+        callers.forEach(caller -> actor.answer(caller, reply));
+        callers.clear();
+    }
+
+    /** Requests the first thing that is missing. */
+    public void resume(Existing database) {
+        if (TimelineFacts.needsRecovery(database, actor.services())) {
+            return; // The recovery replaces the timeline, and then calls this method.
+        }
+        TimelineId timeline = SealPlans.afterRecovery(
+                database.spec().timeline(), actor.services().recovery());
+        Optional<Copy> from = database.spec().from();
+        if (database.base().isPresent()) {
+            quorum.create(database.made());
+        } else if (from.isPresent()) {
+            requests.ask(() -> actor.histories().seal(SealPlans.branch(database, timeline, from.get())));
+        } else {
+            requests.ask(() -> actor.services().timelines().make(timeline));
+        }
+    }
+
+    /** @param abandon deletes a branch that can never be created, for the given reason */
+    public Step.Go onAnswered(Existing database, Outcome<?> outcome, Function<String, Step.Go> abandon) {
+        Instant now = actor.now();
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
+            int recovery = actor.services().recovery();
+            TimelineBegun begun = new TimelineBegun(
+                    base.timeline().timeline().value(),
+                    recovery,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Measures.NONE,
+                    now);
+            // An earlier release can read the journal of a platform that has no branch and was never recovered.
+            return new Step.Go(
+                    "base image ready",
+                    recovery == 0 ? List.of(BaseMade.of(base, now)) : List.of(begun, BaseMade.of(base, now)),
+                    this::onBaseMade);
+        }
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof HistoryAnswer.SealMade made) {
+            return onSealed(database, made.sealed());
+        }
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof HistoryAnswer.SealRefused refused) {
+            String reason = "the branch cannot be created: " + refused.reason();
+            answerCallers(new DatabaseReply.Conflict(reason));
+            return abandon.apply(reason);
+        }
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {
+            String reason = database.timelines().replacedAt().isPresent() ? "timeline restored" : "timeline created";
+            return Step.go(reason, this::onCreated, new TimelineCreated(now));
+        }
+        return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
+    }
+
+    private Step.Go onSealed(Existing database, Sealed sealed) {
+        Instant now = actor.now();
+        Optional<Instant> at =
+                database.spec().from().flatMap(from -> from.source().at()).or(sealed::lastCommitAt);
+        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), 0));
+        return Step.go(
+                "branched at " + sealed.cut(),
+                this::onBaseMade,
+                new TimelineBegun(
+                        sealed.base().timeline().value(),
+                        actor.services().recovery(),
+                        Optional.of(sealed.cut()),
+                        at,
+                        measures,
+                        now),
+                BaseMade.of(SealPlans.base(sealed), now));
+    }
+
+    private void onBaseMade(Existing database) {
+        requests.clearFailures();
+        resume(database);
+    }
+
+    /** Only a writer can tell the catalog the logins of a branch that has kept its passwords, or of a restore. */
+    private void onCreated(Existing database) {
+        boolean hasOtherLogins = database.timelines().former().isEmpty()
+                ? database.spec().from().filter(Copy::keepPasswords).isPresent()
+                : database.timelines().former().getLast().replacement().kind() != Replacement.Kind.RECOVERY;
+        if (hasOtherLogins) {
+            demand.deferWake();
+        }
+        answerCallers(status.accepted(database));
+        stopping.onStopped();
+    }
+}

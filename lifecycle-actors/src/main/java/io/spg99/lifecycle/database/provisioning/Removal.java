@@ -1,0 +1,225 @@
+package io.spg99.lifecycle.database.provisioning;
+
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.TimelineStore;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.RetryingRequests;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.TimelineDisposal;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Boot;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.TimelineId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Deletes a database: it kills the writer, and then removes the data. Its progress is not persisted, so an actor that
+ * recovers repeats every removal.
+ */
+public final class Removal {
+
+    /** The places that hold data of a database, in the order in which it is removed. */
+    private enum Part {
+        FORMER_TIMELINES,
+        SAFEKEEPERS,
+        OBJECTS,
+        CATALOG
+    }
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
+    private final ClientDemand demand;
+    private final Handoff handoff;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Creation creation;
+    private final TimelineDisposal disposal;
+
+    /** Completes when no upload of WAL can store another object. */
+    private final Supplier<CompletionStage<Done>> uploadEnded;
+
+    private Part part = Part.FORMER_TIMELINES;
+
+    /** How many former timelines are gone. */
+    private int deletedFormer;
+
+    public Removal(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            QuorumChild quorum,
+            ClientDemand demand,
+            Handoff handoff,
+            Boot boot,
+            DatabaseStatus status,
+            Creation creation,
+            TimelineDisposal disposal,
+            Supplier<CompletionStage<Done>> uploadEnded) {
+        this.actor = actor;
+        this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
+        this.quorum = quorum;
+        this.demand = demand;
+        this.handoff = handoff;
+        this.boot = boot;
+        this.status = status;
+        this.creation = creation;
+        this.disposal = disposal;
+        this.uploadEnded = uploadEnded;
+    }
+
+    /** Deletes a running database only if it has no connections, or if the caller forces it. */
+    public Step.Go onDelete(Existing database, Database.Delete delete) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return actor.reply(delete.replyTo(), status.accepted(database));
+        }
+        if (delete.force() || database.lifecycle() != Lifecycle.READY) {
+            return begin(delete.replyTo());
+        }
+        return Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
+    }
+
+    public Step.Go onInspected(Existing database, DeleteInspected inspected) {
+        ActorRef<DatabaseReply> replyTo = inspected.replyTo();
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return actor.reply(replyTo, status.accepted(database));
+        }
+        if (database.lifecycle() != Lifecycle.READY) {
+            return begin(replyTo);
+        }
+        if (inspected.activity().isEmpty()) {
+            return actor.reply(
+                    replyTo,
+                    new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
+        }
+        int connections = inspected.activity().get().connections();
+        return connections > 0
+                ? actor.reply(
+                        replyTo,
+                        new DatabaseReply.Conflict("the database has " + connections
+                                + " active connections: close them, or delete with force=true"))
+                : begin(replyTo);
+    }
+
+    private Step.Go begin(ActorRef<DatabaseReply> replyTo) {
+        return status.acceptAfter(begin("deletion requested"), replyTo);
+    }
+
+    public Step.Go begin(String reason) {
+        return Step.go(
+                reason,
+                state -> {
+                    cancelOtherWork();
+                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
+                    pools.refuseDuringDeletion();
+                    if (computes.hasWriter()) {
+                        computes.killWriter();
+                    } else {
+                        resume(state);
+                    }
+                },
+                new DeletionStarted(actor.now()));
+    }
+
+    private void cancelOtherWork() {
+        boot.forgetAll();
+        demand.clearDeferredWake();
+        requests.clearFailures();
+        requests.abandon();
+        List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE, Timer.ERROR_PAUSE, Timer.PASSIVATE)
+                .forEach(actor.timers()::cancel);
+        handoff.cancel();
+        creation.answerCallers(new DatabaseReply.Conflict("the database is being deleted"));
+    }
+
+    /** Removes the first part that is still there. The writer must have ended. */
+    public void resume(Existing database) {
+        switch (part) {
+            case FORMER_TIMELINES ->
+                database.timelines().former().stream()
+                        .skip(deletedFormer)
+                        .findFirst()
+                        .ifPresentOrElse(
+                                former -> requests.ask(
+                                        () -> disposal.delete(former.base().toBase())),
+                                () -> next(database));
+            case SAFEKEEPERS -> database.begin().ifPresentOrElse(quorum::delete, () -> next(database));
+            case OBJECTS -> requests.ask(() -> deleteObjects(database));
+            case CATALOG ->
+                requests.ask(
+                        () -> actor.services().catalog().remove(database.spec().databaseId()));
+        }
+    }
+
+    /** Also deletes the timelines whose seals may have begun. */
+    private CompletionStage<Done> deleteObjects(Existing database) {
+        TimelineId current = database.spec().timeline();
+        Set<TimelineId> all = new LinkedHashSet<>();
+        database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
+        database.timelines().abandoned().forEach(id -> all.add(new TimelineId(id)));
+        if (database.timelines().recovery() < actor.services().recovery()) {
+            all.add(SealPlans.afterRecovery(current, actor.services().recovery()));
+        }
+        all.add(current);
+        TimelineStore timelines = actor.services().timelines();
+        CompletionStage<Done> deleted = uploadEnded.get();
+        for (TimelineId timeline : all) {
+            deleted = deleted.thenCompose(done -> timelines.delete(timeline));
+        }
+        return deleted;
+    }
+
+    /** Returns true if nothing is left. Otherwise it retries, or continues with the next part. */
+    public boolean onAnswered(Existing database, Outcome<?> outcome) {
+        if (!(outcome instanceof Outcome.Ok<?> ok) || ok.value() instanceof QuorumReply.Unavailable) {
+            requests.retry("deletion", Outcome.why(outcome));
+            return false;
+        }
+        if (part == Part.CATALOG) {
+            return true;
+        }
+        next(database);
+        return false;
+    }
+
+    private void next(Existing database) {
+        requests.clearFailures();
+        if (part == Part.FORMER_TIMELINES
+                && ++deletedFormer < database.timelines().former().size()) {
+            resume(database);
+            return;
+        }
+        part = switch (part) {
+            case FORMER_TIMELINES -> Part.SAFEKEEPERS;
+            case SAFEKEEPERS -> Part.OBJECTS;
+            case OBJECTS, CATALOG -> Part.CATALOG;
+        };
+        resume(database);
+    }
+}

@@ -1,0 +1,185 @@
+package io.spg99.lifecycle.database.routing;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.provisioning.Removal;
+import io.spg99.lifecycle.database.scaling.Autoscaling;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.usage.DatabaseMeter;
+import io.spg99.lifecycle.database.usage.SleepMaintenance;
+import io.spg99.lifecycle.database.usage.StatementMonitor;
+import io.spg99.lifecycle.database.writer.Boot;
+import io.spg99.lifecycle.database.writer.Failover;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.storage.quorum.QuorumCommand;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Passes each event of a database's writer or candidate to the part of the actor that it concerns. */
+public final class ComputeEventHandler {
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final QuorumChild quorum;
+    private final StatementMonitor statements;
+    private final Handoff handoff;
+    private final Autoscaling autoscaling;
+    private final Boot boot;
+    private final Stopping stopping;
+    private final Failover failover;
+    private final Removal removal;
+    private final SleepMaintenance maintenance;
+    private final DatabaseMeter meter;
+
+    public ComputeEventHandler(
+            DatabaseContext actor,
+            Computes computes,
+            QuorumChild quorum,
+            StatementMonitor statements,
+            Handoff handoff,
+            Autoscaling autoscaling,
+            Boot boot,
+            Stopping stopping,
+            Failover failover,
+            Removal removal,
+            SleepMaintenance maintenance,
+            DatabaseMeter meter) {
+        this.actor = actor;
+        this.computes = computes;
+        this.quorum = quorum;
+        this.statements = statements;
+        this.handoff = handoff;
+        this.autoscaling = autoscaling;
+        this.boot = boot;
+        this.stopping = stopping;
+        this.failover = failover;
+        this.removal = removal;
+        this.maintenance = maintenance;
+        this.meter = meter;
+    }
+
+    public Step.Go onEvent(Existing database, GenerationEvent event) {
+        // Log lines and statement statistics are kept even if their generation is no longer a child.
+        if (event instanceof GenerationEvent.Logged logged) {
+            return Step.act(() -> {
+                actor.services().catalog().logged(actor.id(), logged.lines());
+                autoscaling.onLogged(logged);
+            });
+        }
+        if (event instanceof GenerationEvent.Executed executed) {
+            return Step.act(() -> statements.save(executed.statements()));
+        }
+        if (computes.isCandidate(event.generation())) {
+            return onCandidateEvent(database, event);
+        }
+        if (!computes.isWriter(event.generation())) {
+            return actor.ignoreStale(event);
+        }
+        return boot.isEarly(event) ? Step.NOTHING : onWriterEvent(database, event);
+    }
+
+    /** A compute whose actor has terminated counts as ended. */
+    public Step.Go onTerminated(Existing database, int generation) {
+        if (computes.isCandidate(generation)) {
+            return onCandidateEnded(database, "the compute's actor stopped unexpectedly");
+        }
+        if (!computes.isWriter(generation)) {
+            return Step.NOTHING; // This is the usual case: it has reported Ended before.
+        }
+        return onWriterEnded(
+                database, new GenerationEvent.Ended(generation, false, "the compute's actor stopped unexpectedly"));
+    }
+
+    private Step.Go onWriterEvent(Existing database, GenerationEvent event) {
+        return switch (event) {
+            case GenerationEvent.InLine queued -> Step.act(boot::onInLine);
+            case GenerationEvent.Accepting accepting -> boot.onAccepting(database, accepting);
+            case GenerationEvent.Configured configured -> boot.onConfigured(database, configured);
+            case GenerationEvent.HandOverPrepared ready ->
+                failover.resolve(database, handoff.onHandOverPrepared(database, ready));
+            case GenerationEvent.HandedOver over -> failover.resolve(database, handoff.onWriterEnded(database));
+            case GenerationEvent.Load load -> onLoad(database, load);
+            case GenerationEvent.Busy busy -> Step.act(() -> stopping.onWriterBusy(database));
+            case GenerationEvent.Maintained maintained -> stopping.onMaintained(database);
+            case GenerationEvent.Figures figures -> Step.act(() -> meter.figures(figures));
+            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.writerRef()));
+            case GenerationEvent.Running running -> Step.act(() -> statements.onRunning(running));
+            case GenerationEvent.Ended ended -> onWriterEnded(database, ended);
+            case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
+            case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
+            case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
+        };
+    }
+
+    /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
+    private Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+        return maintenance.isRunning(database)
+                ? Step.act(() -> autoscaling.meterLoad(database, load))
+                : autoscaling.onLoad(database, load);
+    }
+
+    /** The statement that changed a role waits for the answer, so the writer gets one even if the write fails. */
+    private void saveLogins(
+            Existing database, GenerationEvent.Logins logins, Optional<ActorRef<GenerationCommand>> sender) {
+        Outcome.attempt(() -> actor.services()
+                        .catalog()
+                        .logins(database.spec().databaseId(), logins.scope(), logins.logins()))
+                .whenComplete(
+                        (done, failure) -> sender.ifPresent(writer -> writer.tell(logins.answer(failure == null))));
+    }
+
+    private Step.Go onWriterEnded(Existing database, GenerationEvent.Ended ended) {
+        computes.onWriterEnded();
+        statements.onWriterEnded();
+        actor.timers().cancel(Timer.STOP_DEADLINE);
+        actor.timers().cancel(Timer.KILL_DEADLINE);
+        quorum.tell(new QuorumCommand.Release(ended.generation()));
+        return switch (database.lifecycle()) {
+            case BOOTING -> failover.onEndedWhileBooting(database, ended.reason());
+            case READY -> failover.onEndedWhileReady(database, ended);
+            case STOPPING ->
+                Step.go(
+                        "the writer has stopped",
+                        state -> stopping.onStopped(),
+                        stopping.generationEnded(database, true, ended.reason()));
+            case DELETING -> Step.act(() -> removal.resume(database));
+            case ABSENT, CREATING, STOPPED, ERROR, DELETED -> actor.ignoreStale(ended);
+        };
+    }
+
+    private Step.Go onCandidateEvent(Existing database, GenerationEvent event) {
+        return switch (event) {
+            case GenerationEvent.Followed followed ->
+                failover.resolve(database, handoff.onFollowed(database, followed));
+            case GenerationEvent.Accepting accepting ->
+                failover.resolve(database, handoff.onAccepting(database, accepting));
+            case GenerationEvent.Configured configured ->
+                failover.resolve(database, handoff.onConfigured(database, configured));
+            case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
+            case GenerationEvent.InLine queued -> actor.ignoreStale(queued);
+            case GenerationEvent.HandOverPrepared ready -> actor.ignoreStale(ready);
+            case GenerationEvent.HandedOver over -> actor.ignoreStale(over);
+            case GenerationEvent.Load load -> actor.ignoreStale(load);
+            case GenerationEvent.Busy busy -> actor.ignoreStale(busy);
+            case GenerationEvent.Maintained maintained -> actor.ignoreStale(maintained);
+            case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
+            // A candidate sends logins only after it has taken over.
+            case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));
+            case GenerationEvent.Running running -> actor.ignoreStale(running);
+            case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
+            case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
+        };
+    }
+
+    private Step.Go onCandidateEnded(Existing database, String reason) {
+        computes.onCandidateEnded();
+        return failover.resolve(database, handoff.onCandidateEnded(database, reason));
+    }
+}

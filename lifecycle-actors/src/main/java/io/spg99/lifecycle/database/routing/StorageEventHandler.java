@@ -1,0 +1,171 @@
+package io.spg99.lifecycle.database.routing;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.ScaleState;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.history.Archiving;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.provisioning.Creation;
+import io.spg99.lifecycle.database.provisioning.Removal;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.status.CatalogProjection;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.writer.Boot;
+import io.spg99.lifecycle.database.writer.Failover;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.quorum.QuorumReply;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Passes the events of a database's quorum and Pageserver to the parts of the actor that they concern, and recovers
+ * from the death of the quorum's actor.
+ */
+public final class StorageEventHandler {
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final QuorumChild quorum;
+    private final StorageProgress storage;
+    private final Handoff handoff;
+    private final CatalogProjection projection;
+    private final Boot boot;
+    private final Stopping stopping;
+    private final Failover failover;
+    private final Creation creation;
+    private final Removal removal;
+    private final Archiving archiving;
+
+    public StorageEventHandler(
+            DatabaseContext actor,
+            Computes computes,
+            QuorumChild quorum,
+            StorageProgress storage,
+            Handoff handoff,
+            CatalogProjection projection,
+            Boot boot,
+            Stopping stopping,
+            Failover failover,
+            Creation creation,
+            Removal removal,
+            Archiving archiving) {
+        this.actor = actor;
+        this.computes = computes;
+        this.quorum = quorum;
+        this.storage = storage;
+        this.handoff = handoff;
+        this.projection = projection;
+        this.boot = boot;
+        this.stopping = stopping;
+        this.failover = failover;
+        this.creation = creation;
+        this.removal = removal;
+        this.archiving = archiving;
+    }
+
+    public Step.Go onQuorum(Existing database, QuorumEvent event) {
+        return switch (event) {
+            case QuorumEvent.Chosen chosen -> boot.onChosen(chosen);
+            case QuorumEvent.Unfollowable unfollowable -> onUnfollowable(database, unfollowable);
+            case QuorumEvent.Waiting waiting -> onWaiting(database, waiting);
+            case QuorumEvent.Advanced advanced -> onAdvanced(database, advanced);
+        };
+    }
+
+    public Step.Go onPageserver(Existing database, PageserverReply reply) {
+        if (!(reply instanceof PageserverReply.Snapshot snapshot)
+                || !snapshot.timeline().equals(database.spec().timeline())) {
+            return actor.ignoreStale(reply);
+        }
+        storage.onSnapshot(snapshot);
+        return projection.onMeasured(database);
+    }
+
+    private Step.Go onAdvanced(Existing database, QuorumEvent.Advanced advanced) {
+        if (database.lifecycle() == Lifecycle.DELETING
+                || advanced.generation() < database.timelines().firstGeneration()) {
+            return actor.ignoreStale(advanced);
+        }
+        storage.onAdvanced(advanced);
+        archiving.onAdvanced(database, advanced);
+        handoff.onAdvanced(database, advanced);
+        if (!stopping.isLeaving()) {
+            boot.prepareAhead(database, advanced);
+        }
+        storage.tellPageserver(database);
+        return advanced.over() ? projection.onMeasured(database) : Step.NOTHING;
+    }
+
+    private Step.Go onWaiting(Existing database, QuorumEvent.Waiting waiting) {
+        quorum.onWaiting(waiting);
+        return Step.act(() -> projection.project(database));
+    }
+
+    /** Kills a writer whose commits would wait for ever. The next generation has every commit that it acknowledged. */
+    private Step.Go onUnfollowable(Existing database, QuorumEvent.Unfollowable unfollowable) {
+        if (boot.loseAhead(unfollowable.generation())) {
+            return Step.NOTHING;
+        }
+        if (unfollowable.generation() != database.generation()) {
+            return actor.ignoreStale(unfollowable);
+        }
+        return switch (database.lifecycle()) {
+            case BOOTING ->
+                boot.isStarting() ? Step.act(() -> boot.kill(unfollowable.reason())) : actor.ignoreStale(unfollowable);
+            case READY -> Step.act(() -> computes.killReadyWriter(unfollowable.reason()));
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(unfollowable);
+        };
+    }
+
+    // ---- the death of the quorum's actor ------------------------------------------------------------------------
+
+    public Step.Go onQuorumTerminated(Existing database, ActorRef<QuorumCommand> dead) {
+        if (!quorum.onTerminated(dead)) {
+            return Step.NOTHING;
+        }
+        boot.onQuorumLost();
+        if (boot.needsQuorum()) {
+            return Step.act(() -> boot.kill("the actor of the WAL quorum failed during the start"));
+        }
+        if (database.scaleState() == ScaleState.STARTING_NEW) {
+            return failover.resolve(
+                    database, new Step.Lost("the actor of the WAL quorum failed while the candidate took over"));
+        }
+        return Step.NOTHING;
+    }
+
+    /** Sends a new quorum actor the request that the dead one was working on. */
+    public void askQuorumAgain(Existing database) {
+        switch (database.lifecycle()) {
+            case CREATING -> creation.resume(database);
+            case BOOTING -> boot.onFollowNow(database);
+            case READY -> {
+                if (!handoff.awaitsQuorum()) {
+                    quorum.followWriter(database, database.writer().orElseThrow());
+                }
+            }
+            case DELETING -> {
+                if (!computes.hasWriter()) {
+                    removal.resume(database);
+                }
+            }
+            case ABSENT, STOPPED, STOPPING, ERROR, DELETED -> {}
+        }
+    }
+
+    /** A new quorum actor that knows nothing of this generation cannot follow it. The writer is then replaced. */
+    public Step.Go onFollowedAgain(Outcome<?> outcome) {
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Following) {
+            return actor.ignoreStale(outcome);
+        }
+        return Step.act(() -> computes.killReadyWriter(
+                "the actor of the WAL quorum failed, and its replacement cannot follow the writer: "
+                        + Outcome.why(outcome)));
+    }
+}

@@ -1,0 +1,72 @@
+package io.spg99.lifecycle.database.scaling;
+
+import io.spg99.lifecycle.database.Database.Movable;
+import io.spg99.lifecycle.database.Database.Move;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.MoveKind;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+
+/** Answers a node that wants to move a database away, and starts the handoff that the move needs. */
+public final class Moving {
+
+    private final DatabaseContext actor;
+    private final MoveRequest request;
+    private final Computes computes;
+    private final Handoff handoff;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+
+    public Moving(
+            DatabaseContext actor,
+            MoveRequest request,
+            Computes computes,
+            Handoff handoff,
+            ClientDemand demand,
+            StorageProgress storage) {
+        this.actor = actor;
+        this.request = request;
+        this.computes = computes;
+        this.handoff = handoff;
+        this.demand = demand;
+        this.storage = storage;
+    }
+
+    public void onMove(Existing database, Move move) {
+        if (move.kind() != MoveKind.GENERATION
+                && move.replyTo().path().address().hasGlobalScope()) {
+            return; // The request has followed this actor to its new node.
+        }
+        boolean movesWriter = switch (move.kind()) {
+            case ACTOR_IF_ASLEEP -> false;
+            case ACTOR -> true;
+            case GENERATION -> computes.isWriter(move.generation());
+        };
+        if (movesWriter && database.lifecycle() == Lifecycle.READY) {
+            request.renew(move, database.generation());
+            actor.tellSelf(Proceed.INSTANCE);
+        }
+        if (isMovable(database, move)) {
+            move.replyTo().tell(new Movable(actor.id(), move.generation()));
+        }
+    }
+
+    private boolean isMovable(Existing database, Move move) {
+        boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
+        boolean resting = database.isAsleep() && !demand.isWakeDeferred() && !restoring;
+        return switch (move.kind()) {
+            // No actor replaces this one before the next request, so it must first report the end of the WAL.
+            case ACTOR_IF_ASLEEP ->
+                resting
+                        && !storage.awaitsSnapshot(database)
+                        && TimelineFacts.isFullyArchived(database, storage.known(database));
+            case ACTOR -> resting || (handoff.awaitsLeave() && !restoring);
+            case GENERATION -> !computes.isWriter(move.generation()) && !computes.isCandidate(move.generation());
+        };
+    }
+}

@@ -1,0 +1,149 @@
+package io.spg99.lifecycle.database.status;
+
+import io.spg99.lifecycle.database.DatabaseState;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Projected;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineMeasured;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/**
+ * Keeps the catalog's copy of a database up to date. A write that fails is repeated until it succeeds. The copy may
+ * lag, so a caller that needs the current state asks the actor.
+ */
+public final class CatalogProjection {
+
+    /**
+     * The longest time for which the catalog is not told that a client has woken its database. Most wakes are over
+     * sooner. The catalog's commits would take CPU time from the start for which the client is waiting.
+     */
+    private static final Duration MAX_WAKE_DELAY = Duration.ofMillis(200);
+
+    /** The delay before a failed write is repeated. */
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
+
+    private final DatabaseContext actor;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+    private final DatabaseStatus status;
+    private final StateChangePublisher stateChanges;
+
+    /** A write is in progress. There is at most one. */
+    private boolean writing;
+
+    /** The view has changed since that write began. */
+    private boolean writeAgain;
+
+    /** The measures of a running database are to be persisted once the catalog has answered. */
+    private boolean measuresDue;
+
+    public CatalogProjection(
+            DatabaseContext actor,
+            ClientDemand demand,
+            StorageProgress storage,
+            DatabaseStatus status,
+            StateChangePublisher stateChanges) {
+        this.actor = actor;
+        this.demand = demand;
+        this.storage = storage;
+        this.status = status;
+        this.stateChanges = stateChanges;
+    }
+
+    public void onPersisted(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
+        stateChanges.note(before, after, events, reason);
+        if (isWakeByClient(before, after)) {
+            actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
+        } else {
+            publish(after);
+        }
+    }
+
+    private boolean isWakeByClient(DatabaseState before, DatabaseState after) {
+        return before.lifecycle() == Lifecycle.STOPPED
+                && after.lifecycle() == Lifecycle.BOOTING
+                && demand.wantedSince().isPresent();
+    }
+
+    /** Sends the catalog the state changes that it has not received yet, and the current view. */
+    public void publish(DatabaseState state) {
+        actor.timers().cancel(Timer.TELL_WAKE);
+        stateChanges.announce();
+        if (state instanceof Existing database) {
+            project(database);
+        }
+    }
+
+    /** Writes the current view, now or after the write that is in progress. */
+    public void project(Existing database) {
+        if (writing) {
+            writeAgain = true;
+            return;
+        }
+        writing = true;
+        writeAgain = false;
+        CompletionStage<Done> written = Outcome.attempt(
+                () -> actor.services().catalog().project(status.view(database), status.sequenceNumber()));
+        actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
+    }
+
+    public Step.Go onProjected(Existing database, Outcome<Done> outcome) {
+        writing = false;
+        switch (outcome) {
+            case Outcome.Ok<Done> ok -> {
+                if (writeAgain) {
+                    project(database);
+                } else if (measuresDue
+                        && database.lifecycle() == Lifecycle.READY
+                        && !database.scaleState().frozen()) {
+                    return persistMeasures(database);
+                }
+            }
+            case Outcome.Failed<Done> failed -> {
+                actor.log()
+                        .warn(
+                                "cannot write to the catalog, will retry: again_in={} reason={}",
+                                RETRY_AFTER,
+                                failed.reason());
+                actor.timers().start(Timer.PROJECT, RETRY_AFTER);
+            }
+        }
+        return Step.NOTHING;
+    }
+
+    /**
+     * Persists new measures, unless clients would wait for that: the next report or the generation's end then persists
+     * them. A running database must not wait for an unavailable journal. It therefore persists them only after a
+     * successful write to the catalog, which is in the same database as the journal.
+     */
+    public Step.Go onMeasured(Existing database) {
+        return switch (database.lifecycle()) {
+            case STOPPED, ERROR -> persistMeasures(database);
+            case READY ->
+                Step.act(() -> {
+                    measuresDue = true;
+                    project(database);
+                });
+            case ABSENT, CREATING, BOOTING, STOPPING, DELETING, DELETED -> Step.NOTHING;
+        };
+    }
+
+    private Step.Go persistMeasures(Existing database) {
+        measuresDue = false;
+        Measures known = storage.known(database);
+        return known.equals(database.measures())
+                ? Step.NOTHING
+                : Step.go("measured", state -> {}, new TimelineMeasured(known, demand.lastUsed(), actor.now()));
+    }
+}

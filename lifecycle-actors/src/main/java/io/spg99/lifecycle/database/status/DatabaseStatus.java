@@ -1,0 +1,153 @@
+package io.spg99.lifecycle.database.status;
+
+import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Inspected;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.RetryingRequests;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.scaling.Autoscaling;
+import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Builds the view of a database that users see, from its persisted state and from what the other parts of its actor
+ * know.
+ */
+public final class DatabaseStatus {
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final PoolsChild pools;
+    private final QuorumChild quorum;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+    private final Autoscaling autoscaling;
+    private final LongSupplier sequenceNumber;
+
+    /** The number of client connections, as the pools last reported it. */
+    private int connections;
+
+    /** Why a restore or a recovery is delayed. */
+    private Optional<String> restoreTrouble = Optional.empty();
+
+    public DatabaseStatus(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            PoolsChild pools,
+            QuorumChild quorum,
+            ClientDemand demand,
+            StorageProgress storage,
+            Autoscaling autoscaling,
+            LongSupplier sequenceNumber) {
+        this.actor = actor;
+        this.requests = requests;
+        this.pools = pools;
+        this.quorum = quorum;
+        this.demand = demand;
+        this.storage = storage;
+        this.autoscaling = autoscaling;
+        this.sequenceNumber = sequenceNumber;
+    }
+
+    /** Asks the pools and the quorum for current values. {@link #onInspected} then replies. */
+    public void onDescribe(ActorRef<DatabaseReply> replyTo) {
+        CompletionStage<Optional<Lsn>> end = quorum.position();
+        actor.context()
+                .pipeToSelf(
+                        pools.activity().thenCombine(end, (activity, lsn) -> new Inspected(replyTo, activity, lsn)),
+                        (inspected, failure) -> inspected == null
+                                ? new Inspected(replyTo, Optional.empty(), Optional.empty())
+                                : inspected);
+    }
+
+    public void onInspected(DatabaseState state, Inspected inspected) {
+        connections = inspected.activity().map(PoolsEvent.Activity::connections).orElse(0);
+        inspected.end().ifPresent(storage::onWalEnd);
+        actor.answer(inspected.replyTo(), describe(state));
+    }
+
+    /** Describes the database with the last known values. */
+    public DatabaseReply describe(DatabaseState state) {
+        return state instanceof Existing database
+                ? new DatabaseReply.Described(view(database))
+                : new DatabaseReply.NotFound();
+    }
+
+    public DatabaseReply accepted(Existing database) {
+        return new DatabaseReply.Accepted(view(database), sequenceNumber());
+    }
+
+    /** Returns {@code step}, followed by the reply that the request was accepted, with the state after the step. */
+    public Step.Go acceptAfter(Step.Go step, ActorRef<DatabaseReply> replyTo) {
+        return step.andThen(state -> actor.answer(replyTo, accepted(state)));
+    }
+
+    DatabaseView view(Existing database) {
+        LiveStatus live = new LiveStatus(
+                storage.reported(),
+                demand.lastUsed(),
+                connections,
+                demand.isWakeDeferred(),
+                quorum.whyCommitsWait().or(requests::lastFailure).or(() -> restoreTrouble),
+                autoscaling.lastDecision());
+        String worker = actor.services()
+                .relocation()
+                .nodeOf(actor.id(), database.generation())
+                .orElse(actor.services().workerId());
+        return live.view(database, worker, actor.services().enforced(), history(database));
+    }
+
+    public void setRestoreTrouble(Optional<String> reason) {
+        restoreTrouble = reason;
+    }
+
+    private HistoryView history(Existing database) {
+        Measures known = storage.known(database);
+        HistoryPlan plan = new HistoryPlan(database, known);
+        Optional<Source> parent = database.spec().from().map(Copy::source);
+        boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
+        boolean complete = TimelineFacts.isFullyArchived(database, known);
+        boolean hasWork = restoring || (database.isAsleep() && !complete);
+        return new HistoryView(
+                parent.map(Source::databaseName),
+                parent.map(Source::databaseId),
+                database.base().isPresent() ? database.timelines().branchedAt() : parent.flatMap(Source::at),
+                database.timelines().branchedLsn().map(Lsn::toString),
+                database.spec().tunables().retention().formatHistory(),
+                plan.expiresAt(),
+                known.archive().map(Measures.Archive::at),
+                known.archive().map(archive -> archive.end().toString()),
+                complete
+                        ? 0
+                        : storage.unarchivedSince()
+                                .map(since ->
+                                        Duration.between(since, actor.now()).toSeconds())
+                                .orElse(0L),
+                plan.historyBytes(),
+                restoring,
+                hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()));
+    }
+
+    /** Returns the number of the last persisted event, by which the catalog orders views. */
+    long sequenceNumber() {
+        return sequenceNumber.getAsLong();
+    }
+}

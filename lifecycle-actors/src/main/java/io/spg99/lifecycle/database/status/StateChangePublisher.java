@@ -1,0 +1,106 @@
+package io.spg99.lifecycle.database.status;
+
+import io.spg99.lifecycle.database.DatabaseCatalog;
+import io.spg99.lifecycle.database.DatabaseState;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.model.DatabaseChange;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.Done;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes each state change of a database to the log and to the catalog's event feed. The feed receives the changes
+ * in order, but a failed write is not repeated.
+ */
+public final class StateChangePublisher {
+
+    /** For callbacks on other threads, which may not use the actor's logger. */
+    private static final Logger LOG = LoggerFactory.getLogger(StateChangePublisher.class);
+
+    private final String id;
+    private final DatabaseCatalog catalog;
+    private final Clock clock;
+    private final Consumer<String> log;
+
+    /** The changes that were logged but not sent to the catalog yet. */
+    private final List<DatabaseChange> noted = new ArrayList<>();
+
+    /** The write of the last change. The next write waits for it. */
+    private CompletionStage<Done> announced = CompletableFuture.completedStage(Done.getInstance());
+
+    public StateChangePublisher(String id, DatabaseCatalog catalog, Clock clock, Consumer<String> log) {
+        this.id = id;
+        this.catalog = catalog;
+        this.clock = clock;
+        this.log = log;
+    }
+
+    /**
+     * Logs the changes from one state to another. {@link #announce} sends them to the catalog.
+     *
+     * @param events the events that led from {@code before} to {@code after}
+     */
+    void note(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
+        if (before.lifecycle() != after.lifecycle()) {
+            note(
+                    before,
+                    after,
+                    "state",
+                    before.lifecycle().word(),
+                    after.lifecycle().word(),
+                    reason);
+        }
+        if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
+            noteScale(from, events, reason);
+        }
+    }
+
+    /** Notes each scale state that the events pass through. */
+    private void noteScale(Existing before, List<DatabaseEvent> events, String reason) {
+        Existing at = before;
+        for (DatabaseEvent event : events) {
+            if (DatabaseState.transition(at, event) instanceof Existing next) {
+                if (next.scaleState() != at.scaleState()) {
+                    note(
+                            at,
+                            next,
+                            "scale_state",
+                            at.scaleState().name(),
+                            next.scaleState().name(),
+                            reason);
+                }
+                at = next;
+            }
+        }
+    }
+
+    private void note(DatabaseState before, DatabaseState after, String kind, String from, String to, String reason) {
+        log.accept(from + " -> " + to + ", " + reason);
+        if ((after instanceof Existing ? after : before) instanceof Existing database) {
+            DatabaseSpec spec = database.spec();
+            noted.add(new DatabaseChange(
+                    clock.instant(), kind, spec.databaseId(), spec.tenant(), spec.name(), from, to, reason));
+        }
+    }
+
+    /** Sends the catalog every change that was noted since the last call. */
+    void announce() {
+        noted.forEach(this::announce);
+        noted.clear();
+    }
+
+    private void announce(DatabaseChange change) {
+        announced = announced.thenCompose(done -> catalog.announce(change)).exceptionally(failure -> {
+            LOG.warn("database={} cannot publish an event: {}", id, failure.toString());
+            return Done.getInstance();
+        });
+    }
+}

@@ -1,0 +1,122 @@
+package io.spg99.lifecycle.database.timeline;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Says when parts of a database's history expire and what the history costs. It is computed from the persistent state,
+ * so the catalog can tell when a sleeping database's actor must run.
+ */
+public record HistoryPlan(Existing database, Measures known) {
+
+    /** A restore can be undone for this long, however short the retention is. */
+    private static final Duration UNDO_TIME = Duration.ofMinutes(10);
+
+    /** Old history is deleted this many times in one retention period, within the two limits. */
+    private static final int TRIMS = 24;
+
+    private static final Duration SHORTEST_TRIM_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration LONGEST_TRIM_INTERVAL = Duration.ofHours(1);
+
+    public Duration retention() {
+        return database.spec().tunables().retention().history();
+    }
+
+    public Optional<Instant> expiresAt() {
+        return database.spec().tunables().retention().expiresAt();
+    }
+
+    Optional<Timelines.Former> oldestFormer() {
+        return database.timelines().former().stream().findFirst();
+    }
+
+    public Optional<TimelineId> abandoned() {
+        return database.timelines().abandoned().stream().findFirst().map(TimelineId::new);
+    }
+
+    /** Returns when the timeline of a failed restore, or else the oldest former timeline, is to be deleted. */
+    public Optional<Instant> formerDueAt() {
+        if (abandoned().isPresent()) {
+            return Optional.of(database.createdAt());
+        }
+        return oldestFormer().map(former -> former.until().plus(Collections.max(List.of(retention(), UNDO_TIME))));
+    }
+
+    /** The window begins in this timeline, so no other has history to delete. */
+    public Base oldest() {
+        return oldestFormer().map(former -> former.base().toBase()).orElseGet(database::made);
+    }
+
+    public Lsn snapshotEnd() {
+        return known.snapshotEnd().orElse(Lsn.ZERO);
+    }
+
+    /** Returns when history before the window is to be deleted; empty if there will be none without a new snapshot. */
+    public Optional<Instant> trimDueAt() {
+        if (!database.hasStarted() && oldestFormer().isEmpty()) {
+            return Optional.empty();
+        }
+        Instant windowMoves = oldestFormer()
+                .map(Timelines.Former::since)
+                .orElse(database.timelineSince())
+                .plus(retention());
+        Optional<Measures.Trim> last = trimOf(oldest().timeline().timeline().value())
+                .filter(trim -> trim.retention().equals(retention()));
+        if (last.isEmpty()) {
+            return Optional.of(windowMoves);
+        }
+        Instant soonest = last.get().at().plus(trimInterval());
+        Optional<Instant> due =
+                last.get().snapshotEnd().equals(snapshotEnd()) ? last.get().again() : Optional.of(soonest);
+        return due.map(time -> Collections.max(List.of(time, soonest)));
+    }
+
+    Duration trimInterval() {
+        return Collections.min(List.of(
+                Collections.max(List.of(retention().dividedBy(TRIMS), SHORTEST_TRIM_INTERVAL)), LONGEST_TRIM_INTERVAL));
+    }
+
+    private Optional<Measures.Trim> trimOf(String timelineId) {
+        return known.trim().filter(trim -> trim.timelineId().equals(timelineId));
+    }
+
+    /** Returns the first time at which something expires. */
+    public Optional<Instant> nextExpiry() {
+        return Stream.of(expiresAt(), formerDueAt(), trimDueAt())
+                .flatMap(Optional::stream)
+                .min(Comparator.naturalOrder());
+    }
+
+    /** Returns what object storage holds for the database. A branch is not charged for the layers of its parent. */
+    public Optional<Long> storedBytes() {
+        long former = database.timelines().former().stream()
+                .mapToLong(one -> trimOf(one.base().timelineId())
+                        .map(Measures.Trim::storedBytes)
+                        .orElse(one.storedBytes()))
+                .sum();
+        return known.storedBytes().map(own -> own + Math.max(former, inheritedBytes()));
+    }
+
+    /** Returns the part of {@link #storedBytes} that the current state does not need. */
+    public Optional<Long> historyBytes() {
+        return known.live().flatMap(live -> storedBytes().map(all -> Math.max(0, all - live.own() - inheritedBytes())));
+    }
+
+    /** The layers that a restored database still shares with its former timelines. */
+    private long inheritedBytes() {
+        return database.spec().from().isPresent()
+                ? 0
+                : known.live().map(Measures.Live::shared).orElse(0L);
+    }
+}

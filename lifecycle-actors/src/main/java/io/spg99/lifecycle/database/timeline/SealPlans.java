@@ -1,0 +1,117 @@
+package io.spg99.lifecycle.database.timeline;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Makes the requests for the seals of a database, and the facts that their results give. */
+public final class SealPlans {
+
+    /**
+     * A restored timeline begins one to two of these beyond the WAL of the former one, whose writer still serves during
+     * the seal. The first part of an LSN then tells the timelines apart.
+     */
+    private static final long LSN_GAP = 1L << 32;
+
+    /** The journal keeps this many identifiers of prepared transactions; {@code pg_prepared_xacts} has all. */
+    private static final int MOST_PREPARED = 5;
+
+    private SealPlans() {}
+
+    /**
+     * Returns the id that replaces {@code timeline} after a recovery. The lost platform may have written objects under
+     * the old id that the recovered journal does not know of. Every attempt derives the same id.
+     */
+    public static TimelineId afterRecovery(TimelineId timeline, int recovery) {
+        return recovery == 0
+                ? timeline
+                : id(UUID.nameUUIDFromBytes((timeline + "/" + recovery).getBytes(StandardCharsets.US_ASCII)));
+    }
+
+    public static TimelineId id(UUID bits) {
+        return new TimelineId(bits.toString().replace("-", ""));
+    }
+
+    public static SealRequest branch(Existing database, TimelineId timeline, Copy from) {
+        return copy(database, timeline, from, Lsn.ZERO);
+    }
+
+    public static SealRequest restore(Existing database, Measures known, RestoreStarted restore) {
+        return copy(database, new TimelineId(restore.timelineId()), restore.from(), beyond(database, known));
+    }
+
+    private static SealRequest copy(Existing database, TimelineId timeline, Copy from, Lsn notBefore) {
+        Source source = from.source();
+        Base base = source.base().toBase();
+        SealRequest.Contents contents = source.databaseId()
+                        .equals(database.spec().databaseId())
+                ? SealRequest.Contents.UNCHANGED
+                : from.keepPasswords() ? SealRequest.Contents.BRANCH_WITH_PASSWORDS : SealRequest.Contents.BRANCH;
+        SealRequest.Cut cut = new SealRequest.Cut(source.limit(), Optional.of(source.limit()), source.time());
+        return new SealRequest(timeline, base.image(), base.timeline(), cut, notBefore, contents, owner(database));
+    }
+
+    public static SealRequest recovery(Existing database, Measures known, int recovery) {
+        Base base = database.made();
+        return new SealRequest(
+                afterRecovery(base.timeline().timeline(), recovery),
+                base.image(),
+                base.timeline(),
+                // If the bucket has lost WAL, the database gets what is left, as 'spg99 recover' has reported.
+                new SealRequest.Cut(base.timeline().end(), Optional.empty(), Optional.empty()),
+                beyond(database, known),
+                SealRequest.Contents.UNCHANGED,
+                owner(database));
+    }
+
+    private static Lsn beyond(Existing database, Measures known) {
+        Lsn end = Lsn.max(known.walEnd().orElse(Lsn.ZERO), Window.archivedEnd(database, known));
+        return new Lsn((end.value() & -LSN_GAP) + 2 * LSN_GAP);
+    }
+
+    private static TimelineOwner owner(Existing database) {
+        DatabaseSpec spec = database.spec();
+        return new TimelineOwner(spec.databaseId(), spec.tenant(), spec.name());
+    }
+
+    public static Base base(Sealed sealed) {
+        return new Base(sealed.image(), sealed.base());
+    }
+
+    public static Measures measures(Sealed sealed, Instant now) {
+        Lsn end = sealed.base().end();
+        return Measures.NONE
+                .withWalEnd(end)
+                .withSnapshot(end, sealed.storedBytes())
+                .with(new Measures.Archive(end, now, 0, 0));
+    }
+
+    /** @param from empty for a recovery */
+    public static Replacement replacement(DatabaseSpec database, Optional<Source> from, Sealed sealed) {
+        Replacement.Kind kind = from.map(source -> source.databaseId().equals(database.databaseId())
+                        ? Replacement.Kind.RESTORE
+                        : Replacement.Kind.RESET)
+                .orElse(Replacement.Kind.RECOVERY);
+        return new Replacement(
+                kind,
+                from.map(Source::databaseId).orElse(database.databaseId()),
+                from.map(Source::databaseName).orElse(database.name()),
+                from.flatMap(Source::at).or(sealed::lastCommitAt),
+                sealed.cut(),
+                sealed.preparedTransactions().stream().limit(MOST_PREPARED).toList());
+    }
+}

@@ -1,0 +1,194 @@
+package io.spg99.lifecycle.database.timeline;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.QuorumChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.pageserver.PageserverCommand;
+import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Tracks how far a database's WAL and snapshots have come, and passes that on between the quorum, the Pageserver and
+ * the writer.
+ */
+public final class StorageProgress {
+
+    /** About the time that the cluster needs to notice a lost Pageserver. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final QuorumChild quorum;
+    private final ActorRef<PageserverReply> pageserverReplies;
+
+    private Measures measures = Measures.NONE;
+
+    /** The quorum's last report of the WAL. */
+    private Optional<QuorumEvent.Advanced> lastAdvance = Optional.empty();
+
+    /** The Pageserver that got that report last; empty if there was none. */
+    private Optional<ActorRef<PageserverCommand>> told = Optional.empty();
+
+    /** How often {@link #onCheckDue} has found that report without a snapshot. */
+    private long checks;
+
+    private Optional<Instant> unarchivedSince = Optional.empty();
+
+    public StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
+        this.actor = actor;
+        this.computes = computes;
+        this.quorum = quorum;
+        this.pageserverReplies = actor.context().messageAdapter(PageserverReply.class, FromPageserver::new);
+    }
+
+    public void onAdvanced(QuorumEvent.Advanced advanced) {
+        onWalEnd(advanced.end());
+        lastAdvance = Optional.of(advanced);
+    }
+
+    public void onWalEnd(Lsn end) {
+        measures = measures.withWalEnd(end);
+        if (unarchivedSince.isEmpty()
+                && measures.archive()
+                        .filter(archive -> !end.isAfter(archive.end()))
+                        .isEmpty()) {
+            unarchivedSince = Optional.of(actor.now());
+        }
+    }
+
+    /** Promises have shown where the WAL of a sleeping database ends. A writer that was lost has not reported that. */
+    public void onEndFound(Existing database, QuorumEvent.Advanced wal) {
+        boolean reported = lastAdvance
+                .filter(last -> last.over() && last.end().equals(wal.end()))
+                .isPresent();
+        onAdvanced(wal);
+        if (!reported && awaitsSnapshot(database)) {
+            tellPageserver(database);
+        }
+    }
+
+    /** @param seenAt when the end of the archive was the end of the WAL, as far as the actor knew */
+    public void onArchived(Existing database, Measures.Archive archive, Instant seenAt) {
+        if (!archive.end().isBefore(Window.archivedEnd(database, known(database)))) {
+            measures = measures.with(archive);
+        }
+        unarchivedSince =
+                measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> seenAt);
+    }
+
+    public void onTrimmed(Existing database, Measures.Trim trim, long liveBytes) {
+        Measures known = known(database);
+        measures = measures.with(trim);
+        if (trim.timelineId().equals(database.spec().timelineId())) {
+            long shared = known.live().map(Measures.Live::shared).orElse(0L);
+            measures = measures.withStoredBytes(trim.storedBytes()).with(new Measures.Live(liveBytes, shared));
+        }
+    }
+
+    /** Returns since when commits have been waiting to be archived, as far as this incarnation of the actor knows. */
+    public Optional<Instant> unarchivedSince() {
+        return unarchivedSince;
+    }
+
+    /** Forgets everything about a timeline that was replaced. */
+    public void forget() {
+        measures = Measures.NONE;
+        lastAdvance = Optional.empty();
+        told = Optional.empty();
+        unarchivedSince = Optional.empty();
+    }
+
+    public void onSnapshot(PageserverReply.Snapshot snapshot) {
+        measures = measures.withSnapshot(snapshot.end(), snapshot.storedBytes());
+        snapshot.liveBytes().ifPresent(own -> measures = measures.with(new Measures.Live(own, snapshot.sharedBytes())));
+        quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
+        computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
+    }
+
+    /**
+     * Tells the Pageserver where the WAL ends, and whether the database is booting: a snapshot that is due then waits,
+     * so that clients need not.
+     */
+    public void tellPageserver(Existing database) {
+        checks = 0;
+        if (lastAdvance.isPresent()) {
+            tell(database, lastAdvance.get(), owner(database));
+        }
+    }
+
+    /**
+     * Repeats the last report while no snapshot contains its WAL. A Pageserver that has taken the timeline over gets
+     * it at once. The same Pageserver gets it again, at growing intervals, only if a generation ended there: no other
+     * report follows that one, and a repeated report of a running writer would mean that commits wait.
+     */
+    public void onCheckDue(Existing database) {
+        if (!awaitsSnapshot(database)) {
+            return;
+        }
+        checks++;
+        Optional<ActorRef<PageserverCommand>> owner = owner(database);
+        QuorumEvent.Advanced advanced = lastAdvance.orElseThrow();
+        boolean repeatDue = advanced.over() && Long.bitCount(checks) == 1;
+        if (!owner.equals(told) || repeatDue) {
+            tell(database, advanced, owner);
+        } else {
+            actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+        }
+    }
+
+    private Optional<ActorRef<PageserverCommand>> owner(Existing database) {
+        return actor.services().pageservers().of(database.made().timeline().timeline());
+    }
+
+    private void tell(Existing database, QuorumEvent.Advanced advanced, Optional<ActorRef<PageserverCommand>> owner) {
+        Base base = database.made();
+        owner.ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
+                base.timeline(),
+                base.image(),
+                advanced.history(),
+                advanced.end(),
+                advanced.sources(),
+                advanced.over(),
+                database.lifecycle() == Lifecycle.BOOTING,
+                pageserverReplies)));
+        told = owner;
+        actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
+    }
+
+    /** A report during a deletion would make a Pageserver write objects after it has answered {@code Forget}. */
+    public boolean awaitsSnapshot(Existing database) {
+        Lsn snapshotEnd = known(database).snapshotEnd().orElse(Lsn.ZERO);
+        return database.lifecycle() != Lifecycle.DELETING
+                && lastAdvance
+                        .filter(advanced -> advanced.end().isAfter(snapshotEnd))
+                        .isPresent();
+    }
+
+    /** Returns only what was reported since the actor recovered. */
+    public Measures reported() {
+        return measures;
+    }
+
+    /** Returns what object storage holds for the database, its former timelines included. */
+    public Optional<Long> storedBytes(Existing database) {
+        return new HistoryPlan(database, known(database)).storedBytes();
+    }
+
+    /** Returns the reported measures, completed by the persisted ones. */
+    public Measures known(Existing database) {
+        return measures.or(database.measures());
+    }
+}

@@ -1,0 +1,117 @@
+package io.spg99.lifecycle.database.timeline;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The moments to which a database can go back, and the timeline that has each of them.
+ *
+ * <p>A restore begins its timeline beyond the LSNs of the one before, so an LSN belongs to one span, as a time does.
+ *
+ * @param spans oldest first; the last is the current timeline
+ */
+public record Window(List<Span> spans, Instant earliest, Instant latest) {
+
+    /**
+     * One timeline.
+     *
+     * @param since when it became the database's
+     * @param first the earliest position at which it can be cut
+     * @param end where its archive ends
+     */
+    public record Span(Base base, Instant since, Lsn first, Lsn end) {}
+
+    /** The caller's clock may be ahead by this much when it means the present. */
+    private static final Duration CLOCK_SKEW = Duration.ofSeconds(5);
+
+    public Window {
+        spans = List.copyOf(spans);
+    }
+
+    /** @param latest the archive has every commit that was acknowledged before this time */
+    public static Window of(Existing database, Measures known, Instant now, Instant latest) {
+        List<Span> spans = new ArrayList<>();
+        for (Timelines.Former former : database.timelines().former()) {
+            spans.add(span(former.base().toBase(), former.since(), former.end(), known));
+        }
+        spans.add(span(database.made(), database.timelineSince(), archivedEnd(database, known), known));
+        Instant earliest = Collections.max(List.of(
+                now.minus(database.spec().tunables().retention().history()),
+                spans.getFirst().since(),
+                known.trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN)));
+        return new Window(spans, earliest.isAfter(latest) ? latest : earliest, latest);
+    }
+
+    private static Span span(Base base, Instant since, Lsn end, Measures known) {
+        Lsn first = known.trim()
+                .filter(trim ->
+                        trim.timelineId().equals(base.timeline().timeline().value()))
+                .map(Measures.Trim::earliest)
+                .orElse(base.timeline().end());
+        return new Span(base, since, Lsn.min(first, end), end);
+    }
+
+    public static Lsn archivedEnd(Existing database, Measures known) {
+        return known.archive()
+                .map(Measures.Archive::end)
+                .orElse(database.made().timeline().end());
+    }
+
+    /** Returns the time before which every acknowledged commit is in object storage. */
+    public static Instant archivedAt(Existing database, Measures known) {
+        return known.archive().map(Measures.Archive::at).orElse(database.timelineSince());
+    }
+
+    public Lsn earliestLsn() {
+        return spans.getFirst().first();
+    }
+
+    public Lsn latestLsn() {
+        return spans.getLast().end();
+    }
+
+    /** Returns empty if the moment is outside the window. */
+    public Optional<Source> find(DatabaseSpec database, Moment moment) {
+        if (moment.lsn().isPresent()) {
+            Lsn lsn = moment.lsn().get();
+            return newest(span -> !lsn.isBefore(span.first()) && !lsn.isAfter(span.end()))
+                    .map(span -> source(database, span, lsn, Optional.empty(), Optional.empty()));
+        }
+        Instant time = moment.time().orElse(latest);
+        if (time.isBefore(earliest) || time.isAfter(latest.plus(CLOCK_SKEW))) {
+            return Optional.empty();
+        }
+        Span span = newest(one -> !one.since().isAfter(time)).orElse(spans.getFirst());
+        return Optional.of(
+                source(database, span, span.end(), moment.time(), Optional.of(time.isAfter(latest) ? latest : time)));
+    }
+
+    private Optional<Span> newest(Predicate<Span> has) {
+        return spans.reversed().stream().filter(has).findFirst();
+    }
+
+    private static Source source(
+            DatabaseSpec database, Span span, Lsn limit, Optional<Instant> time, Optional<Instant> at) {
+        return new Source(database.databaseId(), database.name(), StoredBase.of(span.base()), limit, time, at);
+    }
+
+    public HistoryReply.Outside outside() {
+        return new HistoryReply.Outside(
+                earliest, earliestLsn().toString(), latest, latestLsn().toString());
+    }
+}

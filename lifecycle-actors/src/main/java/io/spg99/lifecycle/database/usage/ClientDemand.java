@@ -1,0 +1,159 @@
+package io.spg99.lifecycle.database.usage;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Tracks whether clients want a database's writer, and passes the Gateways' lease commands on to the pools. */
+public final class ClientDemand {
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final SleepMaintenance maintenance;
+    private final DatabaseMeter meter;
+
+    /** When a Gateway last asked for the writer or reported busy connections. */
+    private Optional<Instant> lastUsed = Optional.empty();
+
+    /** Since when a client has been waiting for the current wake, as its Gateway reports it. */
+    private Optional<Instant> wantedSince = Optional.empty();
+
+    /** A writer was wanted at a time when none could be started. */
+    private boolean wakeDeferred;
+
+    /** A writer was lost, and its clients are entitled to another. */
+    private boolean interrupted;
+
+    /** The generation that was serving when the previous actor was lost. Its clients are not known yet. */
+    private OptionalInt lostWithActor = OptionalInt.empty();
+
+    public ClientDemand(
+            DatabaseContext actor,
+            Computes computes,
+            PoolsChild pools,
+            SleepMaintenance maintenance,
+            DatabaseMeter meter) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.maintenance = maintenance;
+        this.meter = meter;
+    }
+
+    public void onLease(Existing database, LeaseCommand command) {
+        if (meter.lease(command, actor.now())) {
+            computes.tellWriter(GenerationCommand.Attend.INSTANCE);
+        }
+        switch (command) {
+            case LeaseCommand.Acquire acquire -> onAcquire(database, acquire);
+            case LeaseCommand.Renew renew -> onRenew(database, renew);
+            case LeaseCommand.Unanswered unanswered -> computes.tellWriter(GenerationCommand.Look.INSTANCE);
+            case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
+            case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
+        }
+    }
+
+    public static void onLeaseWithoutDatabase(LeaseCommand command) {
+        if (command instanceof LeaseCommand.Acquire acquire) {
+            acquire.replyTo()
+                    .tell(new LeaseEvent.Refused("3D000", "database does not exist", "Create it through the API."));
+        }
+    }
+
+    private void onAcquire(Existing database, LeaseCommand.Acquire acquire) {
+        Optional<String> exhausted = whyMayNotWake(database);
+        if (exhausted.isPresent()) {
+            String message = "database \"" + database.spec().name() + "\" may not wake";
+            acquire.replyTo().tell(new LeaseEvent.Refused("53400", message, exhausted.get()));
+            return;
+        }
+        if (!acquire.onlyIfAwake()) {
+            if (database.lifecycle() != Lifecycle.READY && acquire.since().isPresent()) {
+                wantedSince = acquire.since();
+            }
+            lastUsed = Optional.of(actor.now());
+            maintenance.interrupt();
+        }
+        pools.spawnIfAbsent(database);
+        pools.tell(new PoolsCommand.FromGateway(acquire));
+    }
+
+    /** A plan that is used up prevents wakes only. Current clients go on, even if their writer was just lost. */
+    private Optional<String> whyMayNotWake(Existing database) {
+        return database.isAsleep() && !interrupted ? actor.services().meter().exhausted() : Optional.empty();
+    }
+
+    private void onRenew(Existing database, LeaseCommand.Renew renew) {
+        if (renew.connections() > renew.idle()) {
+            lastUsed = Optional.of(actor.now());
+            if (database.lifecycle() == Lifecycle.READY) {
+                maintenance.interrupt();
+            }
+            replaceLostWriter(database, renew.generation());
+        }
+        pools.spawnIfAbsent(database);
+        pools.tell(new PoolsCommand.FromGateway(renew));
+    }
+
+    /** The next writer starts while the lost one's clients still get their errors and log in again. */
+    private void replaceLostWriter(Existing database, int leased) {
+        if (lostWithActor.equals(OptionalInt.of(leased)) && database.generation() == leased) {
+            lostWithActor = OptionalInt.empty();
+            if (whyMayNotWake(database).isEmpty()) {
+                actor.tellSelf(InternalMessage.Wake.INSTANCE);
+            }
+        }
+    }
+
+    public void markLostWithActor(int generation) {
+        lostWithActor = OptionalInt.of(generation);
+    }
+
+    public Optional<Instant> lastUsed() {
+        return lastUsed;
+    }
+
+    public Optional<Instant> wantedSince() {
+        return wantedSince;
+    }
+
+    public void clearWantedSince() {
+        wantedSince = Optional.empty();
+    }
+
+    public void deferWake() {
+        wakeDeferred = true;
+        maintenance.interrupt();
+    }
+
+    public void clearDeferredWake() {
+        wakeDeferred = false;
+    }
+
+    public boolean isWakeDeferred() {
+        return wakeDeferred;
+    }
+
+    public void markInterrupted() {
+        interrupted = true;
+    }
+
+    public void clearInterrupted() {
+        interrupted = false;
+    }
+
+    public boolean isInterrupted() {
+        return interrupted;
+    }
+}

@@ -1,0 +1,206 @@
+package io.spg99.lifecycle.database.usage;
+
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.Profile;
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.lifecycle.metrics.Figure;
+import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.metrics.MeterBook;
+import io.spg99.lifecycle.metrics.Resolution;
+import io.spg99.lifecycle.metrics.Sample;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * Makes measurements and usage of what a database's writer and Gateways say anyway. The writer is asked for more only when somebody
+ * has used it since it was asked last. Belongs to one actor.
+ */
+public final class DatabaseMeter {
+
+    /** A writer that is used says so often what it uses, from the moment on in which it serves. */
+    private static final Duration LOAD_INTERVAL = Duration.ofSeconds(1);
+
+    /** No writer is silent for longer: its machine has slept. */
+    private static final Duration LONGEST_SILENCE = Duration.ofMinutes(1);
+
+    private record Reported(GenerationEvent.Load load, Instant at) {}
+
+    /** A Gateway that has said nothing for so long is gone. It says how many it has every 5 seconds. */
+    private static final Duration GONE_AFTER = Duration.ofSeconds(20);
+
+    private record Connected(int connections, Instant said) {}
+
+    private final String databaseId;
+    private final Meter book;
+    private Optional<Reported> last = Optional.empty();
+    /** The counts of any generation, newest first heard: most go on where the last one's ended. */
+    private Optional<GenerationEvent.Figures> figures = Optional.empty();
+    /** Connections of clients, by Gateway. */
+    private final Map<String, Connected> connected = new HashMap<>();
+
+    private boolean usedSince;
+    private Instant asked = Instant.EPOCH;
+
+    public DatabaseMeter(String databaseId, Meter book) {
+        this.databaseId = databaseId;
+        this.book = book;
+    }
+
+    /**
+     * @param queue  clients that wait for a server connection
+     * @param stored bytes in object storage
+     * @return whether the writer is to be asked for its figures
+     */
+    public boolean load(GenerationEvent.Load load, Profile profile, int queue, Optional<Long> stored, Instant now) {
+        if (book.equals(Meter.NONE)) {
+            return false;
+        }
+        Optional<Reported> before = last.filter(reported -> reported.load().generation() == load.generation());
+        last = Optional.of(new Reported(load, now));
+        Duration elapsed =
+                before.map(reported -> Duration.between(reported.at(), now)).orElse(LOAD_INTERVAL);
+        if (elapsed.isNegative() || elapsed.isZero()) {
+            return false;
+        }
+        if (elapsed.compareTo(LONGEST_SILENCE) > 0) {
+            elapsed = LONGEST_SILENCE;
+        }
+        connected.values().removeIf(gateway -> gateway.said().plus(GONE_AFTER).isBefore(now));
+        Sample sample = Sample.EMPTY
+                .with(Figure.PROFILE, Integer.parseInt(profile.name().substring(1)))
+                .with(Figure.CPU_LIMIT, profile.cpus())
+                .with(Figure.MEMORY_BYTES, load.memory())
+                .with(Figure.MEMORY_LIMIT_BYTES, (long) (profile.memoryMb() - profile.sharedBuffersMb()) << 20)
+                .with(
+                        Figure.CONNECTIONS,
+                        connected.values().stream()
+                                .mapToInt(Connected::connections)
+                                .sum())
+                .with(Figure.SERVER_CONNECTIONS_LIMIT, profile.serverConnections())
+                .with(Figure.POOL_QUEUE, queue);
+        double cpu = before.map(reported -> load.cpu().minus(reported.load().cpu()))
+                .map(DatabaseMeter::seconds)
+                .filter(used -> used > 0)
+                .orElse(0.0);
+        double awake = seconds(elapsed);
+        spread(
+                stored.map(bytes -> sample.with(Figure.STORAGE_BYTES, bytes)).orElse(sample),
+                now.minus(elapsed),
+                now,
+                cpu / awake);
+        // A compute unit is a processor of the profile, with the memory that comes with it.
+        book.used(databaseId, awake * profile.cpus(), 0);
+        boolean due =
+                before.isEmpty() || (usedSince && !asked.plus(MeterBook.STEP).isAfter(now));
+        if (due) {
+            asked = now;
+            usedSince = false;
+        }
+        return due;
+    }
+
+    /** The writer is to stop: it was awake since its last report too. */
+    public void ends(int generation, Profile profile, Optional<Long> stored, Instant now) {
+        last.map(Reported::load)
+                .filter(load -> load.generation() == generation)
+                .ifPresent(load -> load(load, profile, 0, stored, now));
+    }
+
+    /** A restore begins its timeline far beyond the former one's LSNs, and that distance is no WAL that was written. */
+    public void forgetTimeline() {
+        figures = Optional.empty();
+    }
+
+    /** Every step has its part of what one report tells of several. */
+    private void spread(Sample sample, Instant from, Instant to, double cpus) {
+        Instant at = from;
+        while (at.isBefore(to)) {
+            Instant next = Resolution.floor(at, MeterBook.STEP).plus(MeterBook.STEP);
+            Instant end = next.isBefore(to) ? next : to;
+            double awake = seconds(Duration.between(at, end));
+            book.measured(
+                    databaseId, at, sample.with(Figure.AWAKE_SECONDS, awake).with(Figure.CPU_SECONDS, cpus * awake));
+            at = end;
+        }
+    }
+
+    private static double seconds(Duration duration) {
+        return duration.toNanos() / 1e9;
+    }
+
+    public void figures(GenerationEvent.Figures now) {
+        Sample sample = Sample.EMPTY.with(Figure.SERVER_CONNECTIONS, now.serverConnections());
+        if (figures.isPresent()) {
+            GenerationEvent.Figures before = figures.get();
+            boolean same = before.generation() == now.generation();
+            sample = sample.with(Figure.ROLLBACKS, growth(before, now, GenerationEvent.Figures::rollbacks))
+                    .with(Figure.BUFFER_HITS, growth(before, now, GenerationEvent.Figures::bufferHits))
+                    .with(Figure.BUFFER_READS, growth(before, now, GenerationEvent.Figures::bufferReads))
+                    .with(
+                            Figure.WAL_BYTES,
+                            Math.max(0, now.walEnd().value() - before.walEnd().value()))
+                    // These begin anew with each server.
+                    .with(Figure.READ_THROUGH_HITS, now.cacheHits() - (same ? before.cacheHits() : 0))
+                    .with(Figure.READ_THROUGH_MISSES, now.cacheMisses() - (same ? before.cacheMisses() : 0))
+                    .with(
+                            Figure.READ_THROUGH_WAIT_SECONDS,
+                            now.cacheWaited()
+                                            .minus(same ? before.cacheWaited() : Duration.ZERO)
+                                            .toNanos()
+                                    / 1e9);
+        }
+        figures = Optional.of(now);
+        Sample known = sample;
+        book.measured(
+                databaseId,
+                now.commitWait()
+                        .map(wait -> known.with(Figure.COMMIT_WAIT_SECONDS, wait.toNanos() / 1e9))
+                        .orElse(known));
+    }
+
+    /** A count that is smaller than before has begun anew: after a handoff or a crash. */
+    private static long growth(
+            GenerationEvent.Figures before,
+            GenerationEvent.Figures now,
+            ToLongFunction<GenerationEvent.Figures> figure) {
+        long one = figure.applyAsLong(before);
+        long other = figure.applyAsLong(now);
+        return other >= one ? other - one : other;
+    }
+
+    /** @return whether somebody uses a writer that has not said for some time what it uses */
+    boolean lease(LeaseCommand command, Instant now) {
+        boolean used = isUse(command);
+        usedSince |= used;
+        switch (command) {
+            case LeaseCommand.Renew renew -> connected.put(renew.gateway(), new Connected(renew.connections(), now));
+            case LeaseCommand.Release release -> connected.remove(release.gateway());
+            case LeaseCommand.Acquire acquire -> {}
+            case LeaseCommand.Draining draining -> {}
+            case LeaseCommand.Unanswered unanswered -> {}
+        }
+        return used
+                && last.filter(reported -> reported.at()
+                                .plus(LOAD_INTERVAL.multipliedBy(2))
+                                .isBefore(now))
+                        .isPresent();
+    }
+
+    private static boolean isUse(LeaseCommand command) {
+        return switch (command) {
+            case LeaseCommand.Renew renew -> renew.connections() > renew.idle();
+            case LeaseCommand.Acquire acquire -> !acquire.onlyIfAwake();
+            case LeaseCommand.Release release -> false;
+            case LeaseCommand.Draining draining -> false;
+            case LeaseCommand.Unanswered unanswered -> false;
+        };
+    }
+
+    public void woke(Map<String, Duration> phases) {
+        book.woke(databaseId, phases);
+    }
+}

@@ -1,0 +1,107 @@
+package io.spg99.lifecycle.database.writer;
+
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Handles a writer that ends although it was not stopped: a start that fails, a serving writer that is lost, and a
+ * handoff that loses both computes. {@link Waking} starts the replacement.
+ */
+public final class Failover {
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final Handoff handoff;
+    private final Boot boot;
+    private final Stopping stopping;
+
+    /** The number of writers in a row that were lost soon after they became ready. */
+    private int shortLivedWriters;
+
+    public Failover(
+            DatabaseContext actor,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            Handoff handoff,
+            Boot boot,
+            Stopping stopping) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.handoff = handoff;
+        this.boot = boot;
+        this.stopping = stopping;
+    }
+
+    /** Tries again after a back-off, unless a stop was waiting for this start or too many attempts have failed. */
+    public Step.Go onEndedWhileBooting(Existing database, String reason) {
+        return stopping.cancelBootIfDeferred(database).orElseGet(() -> boot.failed(database, reason, this::enterError));
+    }
+
+    private void enterError(Existing database) {
+        pools.refuseAfterFailedWake(database);
+        actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
+        stopping.onStopped();
+    }
+
+    /** The writer is lost, unless a handoff has told it to end. */
+    public Step.Go onEndedWhileReady(Existing database, GenerationEvent.Ended ended) {
+        return switch (database.scaleState()) {
+            case STOPPING_OLD -> resolve(database, handoff.onWriterEnded(database));
+            case STARTING_NEW -> actor.ignoreStale(ended);
+            case STEADY, PREPARING, FREEZING, DRAINING, SWITCHING, COOLDOWN, FAILED ->
+                writerLost(database, computes.killReason().orElse(ended.reason()));
+        };
+    }
+
+    /** Turns a step of a handoff into one that the actor can perform. {@link Step.Lost} becomes a lost writer. */
+    public Step.Go resolve(Existing database, Step step) {
+        if (database.lifecycle() != Lifecycle.READY) {
+            return actor.ignoreStale(step);
+        }
+        return switch (step) {
+            case Step.Lost lost -> {
+                computes.abandonWriter();
+                yield writerLost(database, "handoff: " + lost.reason());
+            }
+            case Step.Go go -> go;
+        };
+    }
+
+    /** Asks the pools for their leases before it revokes them. If there are any, the next generation starts at once. */
+    private Step.Go writerLost(Existing database, String reason) {
+        shortLivedWriters = computes.becameReadyWithin(actor.timings().shortLife()) ? shortLivedWriters + 1 : 0;
+        demand.markInterrupted();
+        handoff.cancel();
+        return Step.go(
+                "writer lost: " + reason,
+                state -> {
+                    pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity));
+                    pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.WRITER_LOST));
+                    stopping.onStopped();
+                },
+                stopping.generationEnded(database, false, reason));
+    }
+
+    /** Returns how long the next wake must wait, if the last lost writer was short-lived. */
+    Optional<Duration> backOff() {
+        return shortLivedWriters > 0 ? Optional.of(actor.timings().backOff(shortLivedWriters)) : Optional.empty();
+    }
+}

@@ -1,0 +1,54 @@
+package io.spg99.lifecycle.database.writer;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.PassivationInspected;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.Timer;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+
+/**
+ * Asks cluster sharding to remove a Database actor from memory once its database has been stopped and unused for a
+ * while.
+ */
+public final class Passivation {
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final ActorRef<ClusterSharding.ShardCommand> shard;
+
+    public Passivation(DatabaseContext actor, PoolsChild pools, ActorRef<ClusterSharding.ShardCommand> shard) {
+        this.actor = actor;
+        this.pools = pools;
+        this.shard = shard;
+    }
+
+    /** Starts the waiting time again. */
+    public void schedule() {
+        actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+    }
+
+    /** Asks the pools whether the database is in use. Their answer goes to {@link #onInspected}. */
+    public void onDue() {
+        pools.inspectActivity(PassivationInspected::new);
+    }
+
+    public Step.Go onInspected(Existing database, PassivationInspected inspected) {
+        if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
+            return actor.ignoreStale(inspected);
+        }
+        return Step.act(
+                pools.mayBeInUse(inspected.activity())
+                                || database.timelines().restoring().isPresent()
+                        ? this::schedule
+                        : this::passivate);
+    }
+
+    /** Sharding answers with {@code Database.Leave}. */
+    public void passivate() {
+        shard.tell(new ClusterSharding.Passivate<>(actor.context().getSelf()));
+    }
+}

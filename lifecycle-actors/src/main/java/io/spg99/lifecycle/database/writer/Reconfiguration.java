@@ -1,0 +1,76 @@
+package io.spg99.lifecycle.database.writer;
+
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Proceed;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.ScaleState;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
+import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.model.Profile;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Handles a user's requests to change a database's settings, size or profile. */
+public final class Reconfiguration {
+
+    private static final String ASKED_FOR = "requested by a user";
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final Handoff handoff;
+    private final DatabaseStatus status;
+
+    public Reconfiguration(DatabaseContext actor, PoolsChild pools, Handoff handoff, DatabaseStatus status) {
+        this.actor = actor;
+        this.pools = pools;
+        this.handoff = handoff;
+        this.status = status;
+    }
+
+    public Step.Go onChange(Existing database, Database.Change change) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return actor.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
+        }
+        List<DatabaseEvent> events = new ArrayList<>();
+        events.add(new TunablesChanged(change.tunables(), actor.now()));
+        change.size().filter(size -> !hasOrIsGetting(database, size)).ifPresent(size -> {
+            handoff.clearFailures();
+            events.add(new SizeChanged(size, actor.now()));
+        });
+        Step.Go step = new Step.Go("settings changed", events, state -> {
+            actor.tellSelf(Proceed.INSTANCE);
+            pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
+        });
+        return status.acceptAfter(step, change.replyTo());
+    }
+
+    public Step.Go onScale(Existing database, Database.Scale scale) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return actor.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
+        }
+        handoff.clearFailures();
+        List<DatabaseEvent> events = List.of(
+                new SizeChanged(scale.profile(), actor.now()),
+                new ProfileChosen(scale.profile(), ASKED_FOR, actor.now()));
+        Step.Go step = new Step.Go(
+                scale.profile() + " chosen: " + ASKED_FOR, events, state -> actor.tellSelf(Proceed.INSTANCE));
+        return status.acceptAfter(step, scale.replyTo());
+    }
+
+    /** The stored size alone does not tell: the autoscaler may have chosen another profile, or a handoff failed. */
+    private static boolean hasOrIsGetting(Existing database, Profile size) {
+        return size == database.spec().size()
+                && size == database.chosenProfile()
+                && database.scaleState() != ScaleState.FAILED;
+    }
+}

@@ -1,0 +1,350 @@
+package io.spg99.lifecycle.database.writer;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.Leave;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DatabaseTimings;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.RetryingRequests;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
+import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.scaling.MoveRequest;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.usage.DatabaseMeter;
+import io.spg99.lifecycle.database.usage.SleepMaintenance;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Stops a database's writer: on request, when the database is idle, and when sharding moves it to another node. */
+public final class Stopping {
+
+    /**
+     * A lease command that was passed on this recently may have reached the pools after they reported Idle. Such a
+     * report is ignored, and the pools repeat it later.
+     */
+    private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final StorageProgress storage;
+    private final Handoff handoff;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Passivation passivation;
+    private final SleepMaintenance maintenance;
+    private final DatabaseMeter meter;
+
+    /** The cause of a stop that waits for the writer to become ready: see {@link #defer}. */
+    private Optional<StopCause> deferred = Optional.empty();
+
+    /** Sharding has told the actor to stop. */
+    private boolean leaving;
+
+    public Stopping(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            StorageProgress storage,
+            Handoff handoff,
+            Boot boot,
+            DatabaseStatus status,
+            Passivation passivation,
+            SleepMaintenance maintenance,
+            DatabaseMeter meter) {
+        this.actor = actor;
+        this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.storage = storage;
+        this.handoff = handoff;
+        this.boot = boot;
+        this.status = status;
+        this.passivation = passivation;
+        this.maintenance = maintenance;
+        this.meter = meter;
+    }
+
+    // ---- reasons to stop ----------------------------------------------------------------------------------------
+
+    public Step.Go onStop(Existing database, ActorRef<DatabaseReply> replyTo) {
+        StopCause cause = StopCause.REQUESTED;
+        return switch (database.lifecycle()) {
+            case READY ->
+                status.acceptAfter(
+                        database.scaleState().pastTheWriter() ? defer(cause) : stopWriter(database, cause), replyTo);
+            case BOOTING -> status.acceptAfter(stopBooting(database, cause), replyTo);
+            case STOPPED -> status.acceptAfter(Step.act(() -> cancelDeferredWake(database)), replyTo);
+            case STOPPING, ERROR -> actor.reply(replyTo, status.accepted(database));
+            case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, DELETED -> actor.reply(replyTo, new DatabaseReply.NotFound());
+        };
+    }
+
+    private void cancelDeferredWake(Existing database) {
+        if (demand.isWakeDeferred()) {
+            actor.timers().cancel(Timer.RETRY);
+            demand.clearDeferredWake();
+            pools.refuseWaiting(database);
+        }
+    }
+
+    public Step.Go onIdle(Existing database, Idle idle) {
+        Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
+        Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
+        boolean usedMeanwhile = demand.lastUsed()
+                .filter(used -> used.plus(crossing).isAfter(actor.now()))
+                .isPresent();
+        if (database.lifecycle() != Lifecycle.READY
+                || idle.generation() != database.generation()
+                || database.scaleState().pastTheWriter()
+                || usedMeanwhile
+                || maintenance.isRunning(database)) {
+            return actor.ignoreStale(idle);
+        }
+        return Step.act(() -> maintenance.start(database));
+    }
+
+    /** The writer of an idle database has finished its maintenance, or no longer reports on it. */
+    public Step.Go onMaintained(Existing database) {
+        boolean sleeps = maintenance.finish(database)
+                && database.lifecycle() == Lifecycle.READY
+                && !database.scaleState().pastTheWriter()
+                && !leaving;
+        return sleeps ? stopWriter(database, StopCause.IDLE) : Step.NOTHING;
+    }
+
+    /** The writer is making progress with its maintenance or its stop. A node that leaves cannot wait longer. */
+    public void onWriterBusy(Existing database) {
+        if (database.lifecycle() == Lifecycle.STOPPING && !leaving) {
+            startStopDeadline(StopCause.REQUESTED);
+        } else if (maintenance.isRunning(database)) {
+            maintenance.keepWaiting();
+        }
+    }
+
+    /** Ends the writer or its start, if there is one. A handoff that is past its old writer finishes first. */
+    public Step.Go stopForRestore(Existing database) {
+        return switch (database.lifecycle()) {
+            case READY ->
+                database.scaleState().pastTheWriter() ? Step.NOTHING : stopWriter(database, StopCause.RESTORE);
+            case BOOTING -> cancelBoot(database, StopCause.RESTORE);
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Step.NOTHING;
+        };
+    }
+
+    // ---- leaving the node ---------------------------------------------------------------------------------------
+
+    /** Returns the step that begins to stop the writer, or nothing if there is none and the actor can stop at once. */
+    public Optional<Step.Go> onLeave(Existing database) {
+        leaving = true;
+        maintenance.interrupt();
+        demand.clearDeferredWake();
+        return switch (database.lifecycle()) {
+            case ABSENT, CREATING, STOPPED, ERROR, DELETING, DELETED -> Optional.empty();
+            case BOOTING -> {
+                startLeaveDeadline();
+                yield Optional.of(stopBooting(database, StopCause.MOVING));
+            }
+            case READY -> {
+                startLeaveDeadline();
+                yield Optional.of(drainOrStop(database));
+            }
+            case STOPPING -> Optional.of(Step.act(this::startLeaveDeadline));
+        };
+    }
+
+    public boolean isLeaving() {
+        return leaving;
+    }
+
+    /** At this deadline the actor stops, and its children with it, whatever they are still doing. */
+    private void startLeaveDeadline() {
+        actor.timers()
+                .start(Timer.LEAVE_DEADLINE, actor.timings().leaveDeadline().multipliedBy(2));
+    }
+
+    /**
+     * Lets running transactions finish while new ones wait for the next writer. The freeze is long enough to outlast
+     * this writer. With session pooling a freeze would only hold sessions up, so the writer stops at once.
+     */
+    private Step.Go drainOrStop(Existing database) {
+        if (!canDrain(database)) {
+            return stopWriter(database, StopCause.MOVING);
+        }
+        return Step.act(() -> {
+            pools.freeze(database, MoveRequest.LEAVE_DRAIN.plus(actor.timings().leaveDeadline()));
+            actor.timers().start(Timer.LEAVE_DRAINED, MoveRequest.LEAVE_DRAIN);
+        });
+    }
+
+    public boolean canDrain(Existing database) {
+        return database.lifecycle() == Lifecycle.READY
+                && pools.exists()
+                && database.spec().tunables().poolMode() != PoolMode.SESSION;
+    }
+
+    /** Returns true if the writer still runs only so that its transactions can finish. */
+    public boolean isDraining(Existing database) {
+        return leaving && database.lifecycle() == Lifecycle.READY;
+    }
+
+    /** The transactions have finished, or their time is up. */
+    public Step.Go onDrained(Existing database) {
+        return isDraining(database) ? stopWriter(database, StopCause.MOVING) : actor.ignoreStale(Timer.LEAVE_DRAINED);
+    }
+
+    // ---- deferred stops -----------------------------------------------------------------------------------------
+
+    /**
+     * Stops the writer once it is ready, which takes a moment, or at the stop deadline. A writer cannot stop cleanly
+     * while a handoff replaces it, or while clients use it before its Safekeepers have attached. Killing it would leave
+     * WAL that is in no snapshot before the next wake.
+     */
+    private Step.Go defer(StopCause cause) {
+        return Step.act(() -> {
+            deferred = Optional.of(cause);
+            startStopDeadline(cause);
+        });
+    }
+
+    void cancelDeferred() {
+        deferred = Optional.empty();
+    }
+
+    /** Returns the step of a deferred stop, if there is one and the writer can now stop cleanly. */
+    public Optional<Step.Go> stopIfDue(Existing database) {
+        return deferred.filter(cause -> database.lifecycle() == Lifecycle.READY
+                        && !database.scaleState().pastTheWriter())
+                .map(cause -> cause == StopCause.MOVING ? drainDeferred(database) : stopWriter(database, cause));
+    }
+
+    private Step.Go drainDeferred(Existing database) {
+        cancelDeferred();
+        return drainOrStop(database);
+    }
+
+    /** Cancels the start if a stop was waiting for it, and returns the step that records this. */
+    Optional<Step.Go> cancelBootIfDeferred(Existing database) {
+        return deferred.map(cause -> cancelBoot(database, cause));
+    }
+
+    public Step.Go onDeadline(Existing database) {
+        return switch (database.lifecycle()) {
+            case STOPPING -> Step.act(computes::killWriter);
+            case BOOTING -> cancelBootIfDeferred(database).orElseGet(() -> actor.ignoreStale(Timer.STOP_DEADLINE));
+            case ABSENT, CREATING, STOPPED, READY, ERROR, DELETING, DELETED -> actor.ignoreStale(Timer.STOP_DEADLINE);
+        };
+    }
+
+    private void startStopDeadline(StopCause cause) {
+        DatabaseTimings timings = actor.timings();
+        actor.timers()
+                .start(
+                        Timer.STOP_DEADLINE,
+                        cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline());
+    }
+
+    // ---- the stop itself ----------------------------------------------------------------------------------------
+
+    private Step.Go stopWriter(Existing database, StopCause cause) {
+        return Step.go(
+                "stop: cause=" + cause,
+                state -> {
+                    meter.ends(
+                            database.generation(),
+                            actor.services().profiles().apply(database.runningProfile()),
+                            storage.storedBytes(database),
+                            actor.now());
+                    handoff.cancel();
+                    demand.clearInterrupted();
+                    cancelDeferred();
+                    pools.tell(writerGone(cause));
+                    maintenance.forget();
+                    if (cause == StopCause.RESTORE) {
+                        // A clean shutdown would only make clients wait for a state that is being replaced.
+                        computes.killWriter();
+                        return;
+                    }
+                    if (cause != StopCause.MOVING) {
+                        maintenance.includeInStop();
+                    }
+                    computes.tellWriter(GenerationCommand.Stop.INSTANCE);
+                    startStopDeadline(cause);
+                },
+                new StoppingStarted(database.generation(), cause, actor.now()));
+    }
+
+    private Step.Go stopBooting(Existing database, StopCause cause) {
+        return boot.clientsAreIn() ? defer(cause) : cancelBoot(database, cause);
+    }
+
+    private Step.Go cancelBoot(Existing database, StopCause cause) {
+        pools.tell(writerGone(cause));
+        if (cause == StopCause.REQUESTED) {
+            pools.refuseWaiting(database);
+        }
+        boot.forget();
+        demand.clearDeferredWake();
+        requests.abandon();
+        actor.timers().cancel(Timer.BOOT_DEADLINE);
+        actor.timers().cancel(Timer.RETRY);
+        String reason = "start cancelled: cause=" + cause;
+        StoppingStarted started = new StoppingStarted(database.generation(), cause, actor.now());
+        return computes.hasWriter()
+                ? Step.go(reason, state -> computes.killWriter(), started)
+                : Step.go(reason, state -> onStopped(), started, generationEnded(database, true, "start cancelled"));
+    }
+
+    private static PoolsCommand writerGone(StopCause cause) {
+        return new PoolsCommand.WriterGone(
+                cause == StopCause.MOVING || cause == StopCause.RESTORE
+                        ? LeaseEvent.Reason.WRITER_LOST
+                        : LeaseEvent.Reason.STOPPED);
+    }
+
+    /** Makes the event for the end of the current generation. It also persists the last use and the measures. */
+    public GenerationEnded generationEnded(Existing database, boolean orderly, String reason) {
+        Optional<Measures> measures =
+                Optional.of(storage.reported()).filter(reported -> !reported.equals(Measures.NONE));
+        return new GenerationEnded(database.generation(), orderly, reason, demand.lastUsed(), measures, actor.now());
+    }
+
+    /** Runs whenever the database is left without a writer. It then leaves the node, wakes again, or waits. */
+    public void onStopped() {
+        computes.clearReady();
+        maintenance.forget();
+        cancelDeferred();
+        requests.clearFailures();
+        if (leaving) {
+            actor.tellSelf(Leave.INSTANCE);
+        } else if (demand.isWakeDeferred()) {
+            actor.tellSelf(Wake.INSTANCE);
+        } else {
+            passivation.schedule();
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.spg99.lifecycle.database.writer;
+
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
+import io.spg99.lifecycle.database.InternalMessage.Wake;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.RetryingRequests;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Decides whether and when a database gets a writer: on request, for a waiting client, and after a writer was lost.
+ * {@link Boot} then starts that writer.
+ */
+public final class Waking {
+
+    private final DatabaseContext actor;
+    private final RetryingRequests requests;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final Boot boot;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final Failover failover;
+
+    /** Tells whether a restore or a recovery forbids a writer on the current timeline. */
+    private final Predicate<Existing> wakesHeld;
+
+    public Waking(
+            DatabaseContext actor,
+            RetryingRequests requests,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            Boot boot,
+            DatabaseStatus status,
+            Stopping stopping,
+            Failover failover,
+            Predicate<Existing> wakesHeld) {
+        this.actor = actor;
+        this.requests = requests;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.boot = boot;
+        this.status = status;
+        this.stopping = stopping;
+        this.failover = failover;
+        this.wakesHeld = wakesHeld;
+    }
+
+    public Step.Go onStart(Existing database, ActorRef<DatabaseReply> replyTo) {
+        if (stopping.isLeaving()) {
+            return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
+        }
+        if (waitsForRestore(database)) {
+            return status.acceptAfter(Step.act(demand::deferWake), replyTo);
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED, ERROR -> status.acceptAfter(startOnRequest(database), replyTo);
+            case STOPPING -> status.acceptAfter(Step.act(demand::deferWake), replyTo);
+            case BOOTING, READY -> status.acceptAfter(Step.act(stopping::cancelDeferred), replyTo);
+            case CREATING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is still being created"));
+            case DELETING -> actor.reply(replyTo, new DatabaseReply.Conflict("the database is being deleted"));
+            case ABSENT, DELETED -> actor.reply(replyTo, new DatabaseReply.NotFound());
+        };
+    }
+
+    private boolean waitsForRestore(Existing database) {
+        return database.isAsleep() && wakesHeld.test(database);
+    }
+
+    /** The pools may still be refusing clients after a failed wake. A request ends that pause. */
+    private Step.Go startOnRequest(Existing database) {
+        return boot.start(database, "start requested").andThen(state -> pools.tell(PoolsCommand.Admit.INSTANCE));
+    }
+
+    public Step.Go onWake(Existing database) {
+        if (stopping.isLeaving()) {
+            return actor.ignoreStale(Wake.INSTANCE);
+        }
+        if (waitsForRestore(database)) {
+            return Step.act(demand::deferWake);
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED, ERROR -> startNowOrAfterBackOff(database);
+            case CREATING, STOPPING -> Step.act(demand::deferWake);
+            case ABSENT, BOOTING, READY, DELETING, DELETED -> actor.ignoreStale(Wake.INSTANCE);
+        };
+    }
+
+    private Step.Go startNowOrAfterBackOff(Existing database) {
+        if (actor.timers().isActive(Timer.RETRY)) {
+            return actor.ignoreStale(Wake.INSTANCE); // A back-off is running, and its timer wakes the database.
+        }
+        Optional<Duration> backOff = failover.backOff();
+        if (backOff.isPresent()) {
+            demand.deferWake();
+            return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));
+        }
+        return boot.start(database, "a client is waiting");
+    }
+
+    /** The back-off after a short-lived writer is over. */
+    public Step.Go onRetryWhileStopped(Existing database) {
+        return demand.isWakeDeferred() && !stopping.isLeaving() && !waitsForRestore(database)
+                ? boot.start(database, "retry after a writer that failed soon after its start")
+                : actor.ignoreStale(Timer.RETRY);
+    }
+
+    /** Makes the next attempt. If the quorum was unreachable, it first asks whether clients are still waiting. */
+    public Step.Go onRetryWhileBooting(Existing database) {
+        return boot.awaitsQuorum()
+                ? Step.act(
+                        () -> pools.inspectActivity(activity -> new DemandInspected(database.generation(), activity)))
+                : boot.onRetry(database);
+    }
+
+    public Step.Go onDemandInspected(Existing database, DemandInspected inspected) {
+        if (inspected.generation() != database.generation()) {
+            return actor.ignoreStale(inspected);
+        }
+        return switch (database.lifecycle()) {
+            case STOPPED ->
+                PoolsChild.isInUse(inspected.activity()) ? onWake(database) : Step.act(demand::clearInterrupted);
+            case BOOTING ->
+                boot.awaitsQuorum()
+                        ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
+                        : actor.ignoreStale(inspected);
+            case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(inspected);
+        };
+    }
+
+    private Step.Go retryOrGiveUp(Existing database, boolean inUse) {
+        if (boot.prepareAgainIfWanted(database, inUse)) {
+            return Step.NOTHING;
+        }
+        computes.abandonWriter();
+        boot.forget();
+        String reason = requests.lastFailure().orElse("the Safekeeper quorum could not be reached");
+        return Step.go(
+                "no client is waiting any longer",
+                state -> stopping.onStopped(),
+                stopping.generationEnded(database, false, reason));
+    }
+}

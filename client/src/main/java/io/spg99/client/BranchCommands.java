@@ -10,7 +10,7 @@ final class BranchCommands {
     static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
 
     /** What the answer to a creation has beyond the fields of a database. */
-    private static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "connect");
+    static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "connect");
 
     private BranchCommands() {}
 
@@ -58,7 +58,7 @@ final class BranchCommands {
         call.output().one(shown);
     }
 
-    private static boolean isCreated(Json database) {
+    static boolean isCreated(Json database) {
         return !List.of("creating", "error").contains(database.get("state").text());
     }
 

@@ -40,6 +40,7 @@ public final class Main {
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),
+                        TimelineCommands.all().stream(),
                         Stream.of(ApplyCommand.command()),
                         ProfileCommands.all().stream(),
                         Stream.of(Completion.command(), Completion.candidates()))

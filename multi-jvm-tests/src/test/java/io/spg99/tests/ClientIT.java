@@ -77,6 +77,7 @@ class ClientIT {
             "key recover T O",
             "token create --roles gateway O",
             "rotate status O",
+            "timelines list O",
             "apply -f wanted.yaml O",
             "login URL --key-file key --name T O",
             "profile list O",
@@ -164,6 +165,8 @@ class ClientIT {
         listed.removeAll(Set.of("pgbench", "pg_dump"));
         // These need several nodes, or would disturb the other tests of this platform. The cluster test runs them.
         listed.removeAll(Set.of("nodes drain", "nodes undrain", "nodes remove", "rotate ca"));
+        // These need a timeline that no database uses. AdoptionIT runs them.
+        listed.removeAll(Set.of("timelines adopt", "timelines delete"));
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

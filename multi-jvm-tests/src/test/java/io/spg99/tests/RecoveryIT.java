@@ -166,6 +166,9 @@ class RecoveryIT {
                             view -> !view.path("restoring").asBoolean());
             assertEquals("7", sql(dev, "asleep", "SELECT x FROM t"));
             sql(dev, "unused", "CREATE TABLE later AS SELECT 9 AS x");
+            assertEquals(
+                    "[]",
+                    dev.api().get("/v2/timelines/unknown").body().path("items").toString());
             Awaitility.await("the system database's former timeline is released")
                     .atMost(Limits.HANG)
                     .until(() -> Files.exists(data.resolve("objects/deleted").resolve(platform())));

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.adoption.TimelineSearch;
 import io.spg99.cluster.pki.ApiCertificates;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.rotation.MasterKeyFiles;
@@ -9,6 +10,7 @@ import io.spg99.lifecycle.catalog.EarlyTokens;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.StoredDatabases;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.http.ApiPort;
 import io.spg99.lifecycle.http.ApiServices;
@@ -34,6 +36,7 @@ import javax.net.ssl.SSLContext;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContext;
 
@@ -114,8 +117,15 @@ final class ControlRole {
                         usage,
                         Optional.of(settings.secrets().apiMark()),
                         new GatedHistories(databases, gate),
-                        Optional.of(rotation)));
+                        Optional.of(rotation),
+                        Optional.of(unknownTimelines(catalog, gate))));
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+    }
+
+    private TimelineSearch unknownTimelines(Catalog catalog, HistoryGate gate) {
+        StoredDatabases journal = catalog.storedDatabases(SerializationExtension.get(system));
+        return new TimelineSearch(
+                system, () -> journal.timelinesInUse(settings.member().recovery()), gate::whyNoSeals);
     }
 
     /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */

@@ -2,6 +2,9 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.adoption.BucketService;
+import io.spg99.cluster.adoption.BucketTimelines;
+import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryService;
 import io.spg99.nodes.pageserver.Pageserver;
@@ -84,6 +87,15 @@ final class PageserverRole {
                 HistoryService.create(
                         new PageserverHistory(uploader, sealer, collector, new CommitReader(objects), worker, gate)),
                 "history");
+        SystemTimeline system = new SystemTimeline(
+                storage.objects(),
+                node.settings().secrets().systemTimeline(),
+                node.settings().member().recovery());
+        node.spawn(
+                BucketService.create(
+                        new BucketTimelines(objects, system, storage.images(), collector),
+                        node.resources().blocking()),
+                "bucket-timelines");
     }
 
     private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {

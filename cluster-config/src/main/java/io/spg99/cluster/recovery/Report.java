@@ -92,6 +92,7 @@ record Report(Survey survey, List<Assessment> databases) {
         if (unknown.size() > MOST_UNKNOWN) {
             say.accept("  and %d more".formatted(unknown.size() - MOST_UNKNOWN));
         }
+        say.accept("After a recovery, 'spg99 timelines list' shows those that you can adopt or delete.");
         say.accept("");
     }
 

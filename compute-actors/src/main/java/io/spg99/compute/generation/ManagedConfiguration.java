@@ -48,7 +48,9 @@ final class ManagedConfiguration {
                    (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
                            AND has_database_privilege(datdba, oid, 'CONNECT')
                       FROM pg_database WHERE datname = ?) AS database_holds,
-                   EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed
+                   EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed,
+                   (SELECT rolname FROM pg_database JOIN pg_authid r ON r.oid = datdba
+                     WHERE datname = ? AND NOT rolsuper) AS owner
             """.formatted(
                     Stream.concat(Stream.of(MONITOR), TO_GIVE.stream())
                             .map(role -> "'" + role + "'::regrole")
@@ -134,6 +136,7 @@ final class ManagedConfiguration {
             query.setString(2, spec.roleName());
             query.setString(3, spec.databaseName());
             query.setString(4, BaseImages.USER_DATABASE);
+            query.setString(5, spec.databaseName());
             try (ResultSet row = query.executeQuery()) {
                 row.next();
                 List<String> changes = new ArrayList<>();
@@ -144,7 +147,12 @@ final class ManagedConfiguration {
                         "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
                 switch (found(row, 1)) {
                     case MISSING -> {
-                        changes.add("CREATE ROLE " + role + ROLE_OPTIONS);
+                        // An adopted timeline can have another tenant's role. Renaming it keeps all that it owns.
+                        String formerOwner = row.getString(4);
+                        changes.add(
+                                formerOwner == null
+                                        ? "CREATE ROLE " + role + ROLE_OPTIONS
+                                        : "ALTER ROLE " + quote(formerOwner) + " RENAME TO " + role);
                         changes.addAll(grants);
                     }
                     case DIFFERENT -> {

@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -140,8 +141,19 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** A new timeline's beginning on {@link #key}, with a system identifier of its own. Blocks only before {@link #ensure}. */
     public TimelineBase newBase(TimelineId timeline) throws IOException {
-        ImageInfo info = load(key()).info();
-        long systemIdentifier = random.nextLong(1, Long.MAX_VALUE);
+        return base(key(), timeline, random.nextLong(1, Long.MAX_VALUE));
+    }
+
+    /** Returns the keys of all images in object storage, with {@link #key} first if it is there. Blocks. */
+    public List<String> keys() throws IOException {
+        return stored.keys().stream()
+                .sorted(Comparator.comparing(other -> !other.equals(key())))
+                .toList();
+    }
+
+    /** Returns the beginning of a timeline on this image. Blocks if the image is not in the local cache yet. */
+    public TimelineBase base(String image, TimelineId timeline, long systemIdentifier) throws IOException {
+        ImageInfo info = load(image).info();
         byte[] firstWal = info.firstWal().clone();
         // Only the page header has it; the record's checksum does not cover the header.
         ByteBuffer.wrap(firstWal)

@@ -6,6 +6,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +24,8 @@ import org.slf4j.LoggerFactory;
 final class StoredImages {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredImages.class);
+
+    private static final Pattern NAME = Pattern.compile("images/(.+)\\.tar\\.zst(?:\\.copy)?");
 
     private final ObjectStore objects;
 
@@ -42,6 +47,15 @@ final class StoredImages {
 
     private static String copyName(String key) {
         return name(key) + ".copy";
+    }
+
+    List<String> keys() throws IOException {
+        return objects.list("images/").stream()
+                .map(NAME::matcher)
+                .filter(Matcher::matches)
+                .map(name -> name.group(1))
+                .distinct()
+                .toList();
     }
 
     boolean exists(String key) throws IOException {

@@ -1,12 +1,16 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.lifecycle.database.StoredDatabase;
+import io.spg99.storage.wal.TimelineId;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.serialization.Serialization;
 import scala.util.Try;
@@ -25,6 +29,10 @@ public final class StoredDatabases {
               AND sequence_number > coalesce((SELECT sequence_number FROM newest), 0)
             ORDER BY 1""";
 
+    private static final String DATABASES = """
+            SELECT d.id, t.name || '/' || d.name FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+            WHERE d.id > ? ORDER BY d.id LIMIT 200""";
+
     private final Sql sql;
     private final Serialization serialization;
 
@@ -36,6 +44,44 @@ public final class StoredDatabases {
     /** The stage fails with an {@link IllegalStateException} if the events cannot be read. */
     public CompletionStage<StoredDatabase> of(String databaseId) {
         return sql.transaction(connection -> read(connection, serialization, databaseId));
+    }
+
+    /**
+     * Returns what {@link StoredDatabase#inUse} gives for all databases. The stage fails with a {@link CatalogConflict}
+     * if the events of one cannot be read.
+     */
+    public CompletionStage<Set<TimelineId>> timelinesInUse(int recovery) {
+        return addInUse(new HashSet<>(), "", recovery);
+    }
+
+    /** Each transaction reads only some databases, so that other requests get its connection in between. */
+    private CompletionStage<Set<TimelineId>> addInUse(Set<TimelineId> used, String afterId, int recovery) {
+        return sql.<String>transaction(connection -> {
+                    String lastId = afterId;
+                    try (PreparedStatement select = connection.prepareStatement(DATABASES)) {
+                        select.setString(1, afterId);
+                        try (ResultSet rows = select.executeQuery()) {
+                            while (rows.next()) {
+                                lastId = rows.getString(1);
+                                used.addAll(require(connection, lastId, rows.getString(2))
+                                        .inUse(recovery));
+                            }
+                        }
+                    }
+                    return lastId;
+                })
+                .thenCompose(lastId -> lastId.equals(afterId)
+                        ? CompletableFuture.completedStage(used)
+                        : addInUse(used, lastId, recovery));
+    }
+
+    private StoredDatabase require(Connection connection, String databaseId, String name) throws SQLException {
+        try {
+            return read(connection, serialization, databaseId);
+        } catch (IllegalStateException e) {
+            throw new CatalogConflict("the events of " + name + " cannot be read, so it may use any timeline:"
+                    + " upgrade this node if others have a newer version");
+        }
     }
 
     /**

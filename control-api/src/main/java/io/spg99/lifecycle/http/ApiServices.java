@@ -33,7 +33,40 @@ public record ApiServices(
         Meter meter,
         Optional<ApiMark> apiMark,
         Histories histories,
-        Optional<KeyRotation> rotation) {
+        Optional<KeyRotation> rotation,
+        Optional<UnknownTimelines> unknownTimelines) {
+
+    /** Services that do not read the bucket. */
+    public ApiServices(
+            Catalog catalog,
+            Databases databases,
+            Secrets secrets,
+            Health health,
+            PrometheusMeterRegistry meters,
+            Supplier<String> gatewayAddress,
+            String gatewayCa,
+            NodeAdmission admission,
+            ClusterNodes nodes,
+            Meter meter,
+            Optional<ApiMark> apiMark,
+            Histories histories,
+            Optional<KeyRotation> rotation) {
+        this(
+                catalog,
+                databases,
+                secrets,
+                health,
+                meters,
+                gatewayAddress,
+                gatewayCa,
+                admission,
+                nodes,
+                meter,
+                apiMark,
+                histories,
+                rotation,
+                Optional.empty());
+    }
 
     /** Services that cannot rotate keys. */
     public ApiServices(

@@ -39,7 +39,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Databases: create, branch, list, describe, change, delete, start, stop, scale. */
 final class DatabaseRoutes {
 
-    private static final List<String> TUNABLE = List.of(
+    static final List<String> TUNABLE = List.of(
             "idle_timeout",
             "min_profile",
             "max_profile",
@@ -127,10 +127,7 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request, String name, boolean start) {
-        if (name.equals(TenantDirectory.CONSOLE)) {
-            throw ApiError.badField(
-                    "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
-        }
+        requireNotReserved(name);
         Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
         return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
@@ -150,6 +147,20 @@ final class DatabaseRoutes {
                             .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
                     .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
         });
+    }
+
+    private static void requireNotReserved(String name) {
+        if (name.equals(TenantDirectory.CONSOLE)) {
+            throw ApiError.badField(
+                    "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
+        }
+    }
+
+    /** Creates a branch of a source that is no database, with the settings in the request. */
+    CompletionStage<HttpResponse> createFrom(ApiRequest request, Tenant tenant, String name, Copy from) {
+        requireNotReserved(name);
+        DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION).withFrom(from);
+        return addBranch(spec, AddressesField.read(request.body()).orElse(List.of()), false);
     }
 
     /** @param poolMode applies unless the request names one */
@@ -175,13 +186,18 @@ final class DatabaseRoutes {
             // A branch has its parent's data, so it inherits the parent's limit.
             return catalog.allowedAddresses()
                     .of(parent.spec().databaseId())
-                    .thenCompose(inherited -> catalog.databases().add(spec, allowed.orElse(inherited)))
-                    .thenCompose(added -> credentials.fields(spec))
-                    .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
-                            .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)))
+                    .thenCompose(inherited -> addBranch(spec, allowed.orElse(inherited), start))
                     .thenApply(
                             response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
         });
+    }
+
+    private CompletionStage<HttpResponse> addBranch(DatabaseSpec spec, List<String> allowed, boolean start) {
+        return catalog.databases()
+                .add(spec, allowed)
+                .thenCompose(added -> credentials.fields(spec))
+                .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
+                        .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)));
     }
 
     private CompletionStage<DatabaseReply> orStillCreating(DatabaseSpec spec, CompletionStage<DatabaseReply> created) {

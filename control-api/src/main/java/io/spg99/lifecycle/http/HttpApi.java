@@ -97,6 +97,7 @@ public final class HttpApi {
                                         services.nodes())
                                 .routes(),
                         new RotationRoutes(services.rotation()).routes(),
+                        new TimelineRoutes(services, settings).routes(),
                         new QueryRoutes(services).routes(),
                         new ProfileRoutes(config).routes(),
                         sql.routes(),
@@ -261,6 +262,7 @@ public final class HttpApi {
             case CatalogLimit limit -> ApiError.limitExceeded(String.valueOf(limit.getMessage()));
             case CatalogConflict conflict -> ApiError.conflict(String.valueOf(conflict.getMessage()));
             case KeyRotation.Refused refused -> ApiError.conflict(String.valueOf(refused.getMessage()));
+            case UnknownTimelines.Refused refused -> TimelineRoutes.error(refused);
             case MasterKey.Unreadable unreadable ->
                 ApiError.conflict("this was stored under a master key that the platform no longer has: for a password,"
                         + " run 'spg99 tenant rotate', or 'spg99 db rotate' for a branch");

@@ -134,6 +134,7 @@ class OpenApiTest {
         });
         assertEquals(
                 Set.of(
+                        "AdoptTimeline",
                         "ChangeDatabase",
                         "ChoosePlan",
                         "Contact",

@@ -3,10 +3,12 @@ package io.spg99.lifecycle.database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -18,21 +20,37 @@ import java.util.stream.Stream;
  * @param timelines the current one, and the former ones that its history still uses
  * @param knownEnd object storage should have the WAL at least up to here
  * @param contents what object storage should have of each timeline that has a base, the current one first
+ * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores
  */
 public record StoredDatabase(
         Optional<Base> base,
         List<TimelineId> timelines,
         Lsn knownEnd,
         boolean deleting,
-        List<StoredTimeline> contents) {
+        List<StoredTimeline> contents,
+        List<TimelineId> pending) {
 
     public StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Lsn knownEnd, boolean deleting) {
-        this(base, timelines, knownEnd, deleting, List.of());
+        this(base, timelines, knownEnd, deleting, List.of(), List.of());
     }
 
     public StoredDatabase {
         timelines = List.copyOf(timelines);
         contents = List.copyOf(contents);
+        pending = List.copyOf(pending);
+    }
+
+    /**
+     * Returns every timeline that the database uses, or can write to before it persists another event.
+     *
+     * @param recovery the number of the platform's last recovery
+     */
+    public List<TimelineId> inUse(int recovery) {
+        Stream<TimelineId> recovered =
+                timelines.stream().limit(1).map(current -> SealPlans.afterRecovery(current, recovery));
+        return Stream.of(timelines.stream(), pending.stream(), recovered)
+                .flatMap(ids -> ids)
+                .toList();
     }
 
     /** Returns the id under which the journal has the database's snapshots and events. */
@@ -72,7 +90,22 @@ public record StoredDatabase(
                 Stream.concat(Stream.of(database.spec().timeline()), former).toList(),
                 knownEnd,
                 database.lifecycle() == Lifecycle.DELETING,
-                contents.toList());
+                contents.toList(),
+                pending(database));
+    }
+
+    private static List<TimelineId> pending(Existing database) {
+        List<String> ids = new ArrayList<>(database.timelines().abandoned());
+        database.timelines().restoring().ifPresent(restore -> {
+            ids.add(restore.timelineId());
+            ids.add(restore.from().source().base().timelineId());
+        });
+        if (database.base().isEmpty()) {
+            database.spec()
+                    .from()
+                    .ifPresent(from -> ids.add(from.source().base().timelineId()));
+        }
+        return ids.stream().map(TimelineId::new).toList();
     }
 
     private static StoredTimeline stored(Base base, Lsn walEnd, Lsn snapshotEnd) {

@@ -1,0 +1,72 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** {@code spg99 timelines …}: the timelines in the bucket that no database uses. */
+final class TimelineCommands {
+
+    private static final String EXAMPLE_ID = "\"$TIMELINE_ID\"";
+
+    private TimelineCommands() {}
+
+    static List<Command> all() {
+        return List.of(
+                Command.of(
+                                "timelines list",
+                                "",
+                                "List the timelines in the bucket that no database uses.",
+                                TimelineCommands::list)
+                        .examples(""),
+                Watch.always(DatabaseCommands.settable(Command.of(
+                                "timelines adopt",
+                                "ID TENANT/DB",
+                                "Create a database with the data of such a timeline.",
+                                TimelineCommands::adopt)))
+                        .examples(EXAMPLE_ID + " acme/shop"),
+                Command.of("timelines delete", "ID", "Delete such a timeline.", TimelineCommands::delete)
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .examples(EXAMPLE_ID));
+    }
+
+    private static void list(Call call) {
+        Json unknown = call.api().get("/v2/timelines/unknown");
+        List<Json> items = unknown.get("items").items();
+        call.output()
+                .list(
+                        items,
+                        "ID=id",
+                        "TENANT=tenant",
+                        "DATABASE=database",
+                        "LAST COMMIT=last_commit_at",
+                        "STORAGE=storage_bytes",
+                        "PROBLEM=problem");
+        call.caller().out().flush();
+        if (items.isEmpty()) {
+            call.caller().say("The bucket has no unknown timeline.");
+        } else if (unknown.get("total").number() > items.size()) {
+            call.caller()
+                    .say("These are the first %d of %s."
+                            .formatted(items.size(), unknown.get("total").text()));
+        }
+    }
+
+    private static void adopt(Call call) {
+        String id = call.argument(0);
+        DatabaseName name = DatabaseName.parse(call.argument(1));
+        Json body =
+                DatabaseCommands.settings(call).with("tenant", name.tenant()).with("name", name.database());
+        Json made = call.api().post(Api.path("v2", "timelines", id, "adopt"), body);
+        made.fields().keySet().removeAll(BranchCommands.LOGIN_FIELDS);
+        Json database =
+                BranchCommands.isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
+        call.caller().say("Created %s. Check its data, and then run 'spg99 timelines delete %s'.".formatted(name, id));
+        DatabaseSummary.print(call.output(), database);
+    }
+
+    private static void delete(Call call) {
+        String id = call.argument(0);
+        call.confirm("Delete the timeline %s on %s? This cannot be undone. A database that has adopted it stays."
+                .formatted(id, call.api().server().url()));
+        call.output().one(call.api().call("DELETE", Api.path("v2", "timelines", id), Json.NULL));
+    }
+}

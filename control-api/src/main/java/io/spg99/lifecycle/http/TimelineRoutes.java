@@ -1,0 +1,122 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.wal.TimelineId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Lists, adopts and deletes the timelines in the bucket that no database uses. */
+final class TimelineRoutes {
+
+    private static final List<String> ADOPT = Stream.concat(
+                    Stream.of("tenant", "name", "size"), DatabaseRoutes.TUNABLE.stream())
+            .toList();
+
+    private final Catalog catalog;
+    private final Optional<UnknownTimelines> timelines;
+    private final DatabaseRoutes databases;
+
+    TimelineRoutes(ApiServices services, ApiSettings settings) {
+        this.catalog = services.catalog();
+        this.timelines = services.unknownTimelines();
+        this.databases = new DatabaseRoutes(services, settings);
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.of(HttpMethods.GET, "/v2/timelines/unknown", this::list).accountWide(),
+                Route.of(HttpMethods.POST, "/v2/timelines/{timeline}/adopt", this::adopt)
+                        .accountWide()
+                        .needs(Permission.CAN_CREATE_DB)
+                        .body(ADOPT),
+                Route.of(HttpMethods.DELETE, "/v2/timelines/{timeline}", this::delete)
+                        .accountWide()
+                        .needs(Permission.CAN_DELETE));
+    }
+
+    static ApiError error(UnknownTimelines.Refused refused) {
+        String message = String.valueOf(refused.getMessage());
+        return switch (refused.kind()) {
+            case NOT_FOUND -> ApiError.notFound(message);
+            case CONFLICT -> ApiError.conflict(message);
+            case UNAVAILABLE -> ApiError.unavailable(message);
+        };
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        return timelines(request)
+                .list()
+                .thenApply(page -> Responses.json(
+                        StatusCodes.OK,
+                        Map.of(
+                                "items",
+                                page.items().stream().map(TimelineRoutes::json).toList(),
+                                "total",
+                                page.total())));
+    }
+
+    private CompletionStage<HttpResponse> adopt(ApiRequest request) {
+        UnknownTimelines unknown = timelines(request);
+        TimelineId id = id(request);
+        String name = request.body().name("name");
+        return tenant(request.body().name("tenant"))
+                .thenCompose(tenant -> unknown.locate(id)
+                        .thenCompose(source -> databases.createFrom(request, tenant, name, new Copy(source, true))));
+    }
+
+    private CompletionStage<Tenant> tenant(String name) {
+        return catalog.tenants()
+                .find(name)
+                .thenApply(found -> found.orElseThrow(
+                        () -> ApiError.notFound("the tenant \"" + name + "\" does not exist: create it first")));
+    }
+
+    private CompletionStage<HttpResponse> delete(ApiRequest request) {
+        return timelines(request).delete(id(request)).thenApply(gone -> Responses.json(StatusCodes.OK, json(gone)));
+    }
+
+    /** Such a timeline can have any tenant's data. */
+    private UnknownTimelines timelines(ApiRequest request) {
+        if (request.key().scope() != Scope.GLOBAL) {
+            throw ApiError.forbidden(
+                    "only a global API key can use timelines that no database has: use one with scope global",
+                    Map.of("scope", request.key().scope().word()));
+        }
+        return timelines.orElseThrow(() -> ApiError.conflict("this API runs without a node, so it has no bucket"));
+    }
+
+    private static TimelineId id(ApiRequest request) {
+        try {
+            return new TimelineId(request.path("timeline"));
+        } catch (IllegalArgumentException e) {
+            throw ApiError.badField(
+                    "timeline", "a timeline's id has 32 hexadecimal digits: GET /v2/timelines/unknown lists the ids");
+        }
+    }
+
+    private static Map<String, Object> json(Timeline timeline) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", timeline.id());
+        json.put("tenant", timeline.owner().map(TimelineOwner::tenant));
+        json.put("database", timeline.owner().map(TimelineOwner::name));
+        json.put("last_commit_at", timeline.source().flatMap(Source::at));
+        json.put("wal_lsn", timeline.source().map(source -> source.limit().toString()));
+        json.put("storage_bytes", timeline.storedBytes());
+        json.put("problem", timeline.problem());
+        return json;
+    }
+}

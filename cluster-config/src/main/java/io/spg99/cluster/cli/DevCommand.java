@@ -127,7 +127,7 @@ final class DevCommand implements Callable<Integer> {
                 throw e;
             }
         }
-        platform.ended().toCompletableFuture().join();
+        platform.awaitEnd(this::say);
         return !stopping.get();
     }
 

@@ -342,6 +342,22 @@ public final class DevPlatform {
         return node.ended();
     }
 
+    /**
+     * Blocks until {@link #ended}.
+     *
+     * @throws UserError after it has stopped because the platform was recovered elsewhere
+     */
+    public void awaitEnd(Consumer<String> say) {
+        node.serveUntil(ended(), say, this::stopBeforeJvm);
+    }
+
+    private void stopBeforeJvm() {
+        if (stopHook != null) {
+            stopHook.cancel();
+        }
+        stop();
+    }
+
     /** Makes the end of the JVM (SIGINT, SIGTERM) an orderly one; it ends when {@link #stop} has returned. */
     public void stopAtJvmShutdown(Runnable before) {
         stopHook = node.onJvmShutdown(() -> {
@@ -355,10 +371,7 @@ public final class DevPlatform {
      * removed the node, as it does when the machine has slept.
      */
     public DevPlatform startAgain(Consumer<String> progress) throws IOException {
-        if (stopHook != null) {
-            stopHook.cancel();
-        }
-        stop();
+        stopBeforeJvm();
         return start(options.withoutReset(), progress);
     }
 

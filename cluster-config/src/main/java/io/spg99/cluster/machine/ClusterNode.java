@@ -1,5 +1,6 @@
 package io.spg99.cluster.machine;
 
+import org.apache.pekko.actor.Cancellable;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
@@ -129,11 +130,21 @@ public final class ClusterNode {
                     .formatted(
                             file.roles().stream().map(Role::word).sorted().collect(Collectors.joining(", ")),
                             file.roles().contains(Role.CONTROL) ? "API and Console: " + apiUrl() : ""));
-            node.onJvmShutdown(() -> {
+            Cancellable stopHook = node.onJvmShutdown(() -> {
                 stopping.set(true);
                 node.stop(Deadline.in(STOP_LIMIT));
             });
-            node.excluded().toCompletableFuture().join();
+            node.serveUntil(
+                    node.excluded(),
+                    notice -> {
+                        status.serves(Optional.empty());
+                        waits(notice);
+                    },
+                    () -> {
+                        // The hook would hand the databases over, but all other nodes stop too.
+                        stopHook.cancel();
+                        node.stop(Deadline.in(STOP_LIMIT));
+                    });
             status.serves(Optional.empty());
             awaitEnd(node.ended());
             if (!stopping.get()) {

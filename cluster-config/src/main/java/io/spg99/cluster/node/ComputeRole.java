@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.TimelineDeletion;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.system.SystemDatabase;
@@ -79,10 +80,7 @@ final class ComputeRole {
         this.histories =
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
-        this.systemTimeline = new SystemTimeline(
-                storage.objects(),
-                node.settings().secrets().systemTimeline(),
-                node.settings().member().recovery());
+        this.systemTimeline = node.systemTimeline();
         this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
         lags.bindTo(node.resources().meters());
         this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
@@ -154,11 +152,7 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
-                        new Collector(
-                                storage.objects(),
-                                config.getDuration("spg99.pageserver.retention"),
-                                Clock.systemUTC(),
-                                gate::isOpen),
+                        new TimelineDeletion(systemTimeline, new Collector(storage.objects(), config.getDuration("spg99.pageserver.retention"), Clock.systemUTC(), gate::isOpen), Clock.systemUTC()),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),

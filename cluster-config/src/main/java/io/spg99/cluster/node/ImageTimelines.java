@@ -1,9 +1,9 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.lifecycle.database.TimelineStore;
 import io.spg99.lifecycle.model.Base;
-import io.spg99.storage.retention.Collector;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.util.concurrent.CompletionStage;
@@ -15,18 +15,18 @@ import org.apache.pekko.Done;
 final class ImageTimelines implements TimelineStore {
 
     private final BaseImages images;
-    private final Collector collector;
+    private final TimelineDeletion deletion;
     private final Function<TimelineId, CompletionStage<?>> forget;
     private final Executor blocking;
 
     /** @param forget makes the Pageserver write nothing more for a timeline */
     ImageTimelines(
             BaseImages images,
-            Collector collector,
+            TimelineDeletion deletion,
             Function<TimelineId, CompletionStage<?>> forget,
             Executor blocking) {
         this.images = images;
-        this.collector = collector;
+        this.deletion = deletion;
         this.forget = forget;
         this.blocking = blocking;
     }
@@ -40,7 +40,7 @@ final class ImageTimelines implements TimelineStore {
     public CompletionStage<Done> delete(TimelineId timeline) {
         return forget.apply(timeline)
                 .thenCompose(forgotten -> Blocking.run(blocking, () -> {
-                    collector.delete(timeline);
+                    deletion.delete(timeline);
                     return Done.getInstance();
                 }));
     }

@@ -1,5 +1,8 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.system.RecoveryWatch;
+import io.spg99.cluster.system.SystemTimeline;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
@@ -58,6 +61,9 @@ public final class Node {
     /** How long the cleanup after a failed start may take. */
     private static final Duration FAILED_START_STOP_LIMIT = Duration.ofSeconds(9);
 
+    /** WAL is archived some seconds after its commit; a bulk load makes that about twelve. */
+    private static final Duration LAST_ARCHIVING = Duration.ofSeconds(20);
+
     private final NodeContext context;
     private final NodeSettings settings;
     private final ActorSystem<Void> system;
@@ -75,6 +81,8 @@ public final class Node {
 
     /** Completes when this node is no longer a member of the cluster. */
     private final CompletableFuture<Void> excluded = new CompletableFuture<>();
+
+    private final CompletableFuture<Void> superseded = new CompletableFuture<>();
 
     private Node(NodeContext context, NodeJournal journal, LastingGateway processGateway) {
         this.context = context;
@@ -189,6 +197,7 @@ public final class Node {
             context.spawn(
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
         }
+        watchForRecovery();
         if (settings.has(Role.CONTROL) && tls) {
             control.startEarlyApi();
         }
@@ -208,6 +217,16 @@ public final class Node {
             journal.prepare(earlier, binaries.join());
         }
         serveDatabases(compute, gatewaySettings, gate, wait);
+    }
+
+    private void watchForRecovery() {
+        Optional<SystemTimeline> bucket = settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)
+                ? Optional.of(context.systemTimeline())
+                : Optional.empty();
+        context.spawn(
+                RecoveryWatch.create(
+                        bucket, RecoveryWatch.INTERVAL, context.resources().blocking(), () -> superseded.complete(null)),
+                "recovery-watch");
     }
 
     /** A control node may have to form the cluster. Any other node must notice when the control nodes are gone. */
@@ -323,6 +342,30 @@ public final class Node {
         return excluded;
     }
 
+    /**
+     * Blocks until {@code end} completes, unless the platform is recovered from its bucket first. Then this node must
+     * acknowledge nothing more, so it closes the Gateway and the API at once, as all nodes of its cluster do. Its other
+     * roles go on for a while, so that the last commits reach the bucket.
+     *
+     * @param stop stops this node after that
+     * @throws UserError if the platform was recovered
+     */
+    public void serveUntil(CompletionStage<?> end, Consumer<String> say, Runnable stop) {
+        CompletableFuture.anyOf(end.toCompletableFuture(), superseded).join();
+        if (!superseded.isDone()) {
+            return;
+        }
+        String notice = "The platform was recovered from its bucket. This node refuses clients, and stops in %d s."
+                .formatted(LAST_ARCHIVING.toSeconds());
+        LOG.error(notice);
+        closeToClients(Deadline.in(CLIENTS_STOP_LIMIT));
+        say.accept(notice);
+        Deadline.in(LAST_ARCHIVING).await();
+        stop.run();
+        throw new UserError("the platform was recovered from its bucket while this node ran, so the node has stopped:"
+                + " empty its data directory and join again");
+    }
+
     /** Runs {@code stop} when the JVM is told to end; it must call {@link #stop} before it returns. */
     public Cancellable onJvmShutdown(Runnable stop) {
         return Membership.onJvmShutdown(system, this::handOver, stop);
@@ -359,11 +402,14 @@ public final class Node {
      * {@code deadline}; a part that has not stopped in its time is abandoned.
      */
     public void stop(Deadline deadline) {
-        Deadline clientsGone = deadline.atMost(CLIENTS_STOP_LIMIT);
+        closeToClients(deadline.atMost(CLIENTS_STOP_LIMIT));
+        stopActorsAndResources(deadline);
+    }
+
+    private void closeToClients(Deadline clientsGone) {
         CompletionStage<?> sessions = gateway.stop();
         control.closeApi().ifPresent(closing -> awaitStop("HTTP API", closing, clientsGone));
         awaitStop("gateway", sessions, clientsGone);
-        stopActorsAndResources(deadline);
     }
 
     /** Stops a node that the cluster has removed. The Gateway's clients wait for the next node of this process. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.SystemTimeline;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.Identities;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -16,6 +17,14 @@ record NodeContext(NodeSettings settings, Identities pki, ActorSystem<Void> syst
 
     Config config() {
         return system.settings().config();
+    }
+
+    /** Waits until the storage is open, which only a compute node or a Pageserver has. */
+    SystemTimeline systemTimeline() {
+        return new SystemTimeline(
+                resources.storage().objects(),
+                settings.secrets().systemTimeline(),
+                settings.member().recovery());
     }
 
     /** Starts a top-level actor, which runs until the node stops. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryWork;
 import io.spg99.nodes.pageserver.RedoWorker;
@@ -24,6 +25,7 @@ record PageserverHistory(
         WalUploader uploader,
         Sealer sealer,
         Collector collector,
+        TimelineDeletion deletion,
         CommitReader reader,
         RedoWorker redo,
         HistoryGate gate)
@@ -60,6 +62,6 @@ record PageserverHistory(
 
     @Override
     public void sweep() throws IOException {
-        collector.sweep();
+        deletion.sweep();
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.TimelineDeletion;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.adoption.BucketService;
@@ -85,7 +86,7 @@ final class PageserverRole {
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
         node.spawn(
                 HistoryService.create(
-                        new PageserverHistory(uploader, sealer, collector, new CommitReader(objects), worker, gate)),
+                        new PageserverHistory(uploader, sealer, collector, new TimelineDeletion(node.systemTimeline(), collector, clock), new CommitReader(objects), worker, gate)),
                 "history");
         SystemTimeline system = new SystemTimeline(
                 storage.objects(),

@@ -115,6 +115,7 @@ record Survey(
         for (int number = 0; number <= latest; number++) {
             known.add(system.base(number).timeline().timeline());
         }
+        known.addAll(system.deferredDeletions(lastStarted(system, latest)));
         databases.forEach(entry -> entry.stored().ifPresent(stored -> known.addAll(stored.timelines())));
         return known;
     }

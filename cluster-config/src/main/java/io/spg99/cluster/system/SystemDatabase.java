@@ -283,7 +283,7 @@ public final class SystemDatabase {
 
     /**
      * Only now are the timelines from before a recovery of no further use: until the Safekeepers have the new one,
-     * another attempt at recovery would start from them.
+     * another attempt at recovery would start from them. {@link TimelineDeletion} keeps them for another day.
      */
     private void releaseFormerTimelines() {
         context.pipeToSelf(

@@ -1,5 +1,7 @@
 package io.spg99.cluster.system;
 
+import java.time.format.DateTimeParseException;
+import java.time.Instant;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.object.ObjectStore;
@@ -30,6 +32,8 @@ import java.util.zip.CRC32C;
  * system/&lt;id&gt;/created                  empty: the Safekeepers have the timeline, and must not create it again
  * system/&lt;id&gt;/recoveries/&lt;n&gt;/begin     the timeline of recovery n, from 1, in the same encoding
  * system/&lt;id&gt;/recoveries/&lt;n&gt;/created
+ * system/&lt;id&gt;/recoveries/&lt;n&gt;/first-run when the recovered platform first ran, as ISO 8601 text
+ * system/&lt;id&gt;/deferred/&lt;n&gt;/&lt;timeline&gt;  empty: a deletion that {@link TimelineDeletion} has deferred
  * </pre>
  *
  * Methods block. Thread-safe.
@@ -45,6 +49,8 @@ public final class SystemTimeline {
 
     /** Far more than a record has. */
     private static final int MOST_RECORD_BYTES = 1 << 20;
+
+    private static final int MOST_TIME_BYTES = 64;
 
     private static final Pattern SUCCESSOR_KEY = Pattern.compile(".*/([0-9]{9})/begin");
 
@@ -123,6 +129,11 @@ public final class SystemTimeline {
     /** Returns true if object storage has this platform. */
     public boolean exists() throws IOException {
         return objects.exists(key(0, "begin"));
+    }
+
+    /** Returns true if the platform was recovered again since this node joined. It makes one small request. */
+    public boolean isSuperseded() throws IOException {
+        return objects.exists(key(recovery + 1, "begin"));
     }
 
     /** Returns why this node must not run; empty if it belongs to the current recovery. */
@@ -208,6 +219,43 @@ public final class SystemTimeline {
             former.add(base(number).timeline().timeline());
         }
         return former;
+    }
+
+    /** Returns when this node's recovery first ran. The first caller stores {@code now}; damage restarts the time. */
+    Instant firstRunAt(Instant now) throws IOException {
+        String key = key(recovery, "first-run");
+        try (InputStream in = objects.open(key)) {
+            return Instant.parse(new String(in.readNBytes(MOST_TIME_BYTES), StandardCharsets.US_ASCII));
+        } catch (FileNotFoundException | DateTimeParseException e) {
+            if (e instanceof DateTimeParseException) {
+                objects.delete(key);
+            }
+            objects.putIfAbsent(key, now.toString().getBytes(StandardCharsets.US_ASCII));
+            return now;
+        }
+    }
+
+    /** Each recovery has its own list, because a later one may bring back a database that was deleted just before it. */
+    private String deferred(int number) {
+        return "system/%s/deferred/%09d/".formatted(id, number);
+    }
+
+    void deferDeletion(TimelineId timeline) throws IOException {
+        objects.putIfAbsent(deferred(recovery) + timeline, new byte[0]);
+    }
+
+    void forgetDeferredDeletion(TimelineId timeline) throws IOException {
+        objects.delete(deferred(recovery) + timeline);
+    }
+
+    /** Returns the timelines that the platform of this recovery has deleted, but keeps during its first day. */
+    public List<TimelineId> deferredDeletions(int number) throws IOException {
+        String prefix = deferred(number);
+        return objects.list(prefix).stream()
+                .map(key -> key.substring(prefix.length()))
+                .filter(name -> name.matches("[0-9a-f]{32}"))
+                .map(TimelineId::new)
+                .toList();
     }
 
     private static byte[] encode(Object record) throws IOException {

@@ -1,0 +1,63 @@
+package io.spg99.cluster.system;
+
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Deletes timelines from the bucket. Around a recovery two platforms can use the same timelines, so there are two rules:
+ *
+ * <ul>
+ *   <li>The old platform deletes none, because the new one recovers each database from its timeline only later.
+ *   <li>The new platform deletes none in its first day, because the old one may have acknowledged commits in them after
+ *       the recovery. It records each deletion in the bucket, and a later sweep carries it out.
+ * </ul>
+ *
+ * All methods block. Thread-safe.
+ */
+public final class TimelineDeletion {
+
+    /** A day from the old platform's last commit, with an hour for its stop and for clocks that differ. */
+    static final Duration DEFERRAL = Duration.ofHours(25);
+
+    private final SystemTimeline system;
+    private final Collector collector;
+    private final Clock clock;
+
+    public TimelineDeletion(SystemTimeline system, Collector collector, Clock clock) {
+        this.system = system;
+        this.collector = collector;
+        this.clock = clock;
+    }
+
+    /** Repeating it is harmless. */
+    public void delete(TimelineId timeline) throws IOException {
+        if (system.isSuperseded()) {
+            throw new IOException("the recovered platform may need this timeline: timeline=" + timeline);
+        }
+        if (defers()) {
+            system.deferDeletion(timeline);
+        } else {
+            collector.delete(timeline);
+        }
+    }
+
+    /** Continues the unfinished deletions, and carries out the deferred ones when they are due. */
+    public void sweep() throws IOException {
+        if (system.recovery() > 0 && !defers()) {
+            for (TimelineId timeline : system.deferredDeletions(system.recovery())) {
+                delete(timeline);
+                system.forgetDeferredDeletion(timeline);
+            }
+        }
+        collector.sweep();
+    }
+
+    private boolean defers() throws IOException {
+        Instant now = clock.instant();
+        return system.recovery() > 0 && now.isBefore(system.firstRunAt(now).plus(DEFERRAL));
+    }
+}

@@ -13,7 +13,6 @@ import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
-import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.lifecycle.catalog.Credentials;
@@ -162,6 +161,7 @@ public final class DevPlatform {
 
         DevPlatform run() throws IOException {
             Logger log = LoggerFactory.getLogger(DevPlatform.class);
+            StoredMasterKey masterKey = FirstKeys.ensure(directory, progress);
             String apiKey = directory.apiKey();
             try (ExecutorService steps = Executors.newVirtualThreadPerTaskExecutor()) {
                 CompletableFuture<PostgresBinaries> binaries = Blocking.run(steps, () -> {
@@ -171,9 +171,7 @@ public final class DevPlatform {
                     warnIfPostgresHomeIsGone();
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
                 });
-                // Meanwhile: the first cluster takes longest.
                 PlatformPki pki = PlatformPki.open(directory.pki(), Clock.systemUTC());
-                StoredMasterKey masterKey = new MasterKeyFiles(directory.root()).open();
                 NodeSettings settings = new NodeSettings(
                         "dev",
                         member(),

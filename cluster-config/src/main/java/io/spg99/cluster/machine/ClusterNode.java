@@ -1,5 +1,7 @@
 package io.spg99.cluster.machine;
 
+import java.nio.file.Files;
+import io.spg99.cluster.dev.FirstKeys;
 import org.apache.pekko.actor.Cancellable;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.files.RecoveryNumber;
@@ -117,6 +119,7 @@ public final class ClusterNode {
         requireJoined();
         requirePorts();
         if (file.roles().contains(Role.CONTROL)) {
+            FirstKeys.ensure(directory, say);
             // Written before the start, because 'spg99 token create' needs it and the start may wait for other nodes.
             directory.writeDevFile(access());
         }
@@ -235,16 +238,20 @@ public final class ClusterNode {
     }
 
     /** The first control node makes the platform's authority and keys; all others were given what they need when they joined. */
-    private void requireJoined() {
+    private void requireJoined() throws IOException {
         boolean hasJoined = PlatformPki.isIn(directory.pki());
         if (!hasJoined && !file.isFirst()) {
             throw new UserError("this node has not joined a platform: " + HOW_TO_JOIN);
         }
         if (!hasJoined) {
             FirstSeed.requireNoPlatform(file);
+            if (!file.otherSeeds().isEmpty() && FirstKeys.isUsed(directory)) {
+                throw new UserError("%s is missing, and the other nodes would not trust a new CA: start another control node, then %s"
+                        .formatted(directory.pki().resolve(PlatformPki.CA), HOW_TO_JOIN));
+            }
         }
         if (hasJoined && file.roles().contains(Role.CONTROL) && !PlatformPki.isWholeIn(directory.pki())) {
-            throw new UserError("this node has joined without the role control: " + HOW_TO_JOIN);
+            throw new UserError("this node has joined without the role control, or has lost %s: %s".formatted(directory.pki().resolve(PlatformPki.CA_KEY), HOW_TO_JOIN));
         }
     }
 
@@ -304,12 +311,21 @@ public final class ClusterNode {
 
     private NodeSettings.Secrets secrets() throws IOException {
         if (file.roles().contains(Role.CONTROL)) {
-            StoredMasterKey masterKey = new MasterKeyFiles(directory.root()).open();
+            StoredMasterKey masterKey = FirstKeys.ensure(directory, say);
             return new NodeSettings.Secrets(masterKey.key(), directory.apiKey(), masterKey.platform());
         }
-        // Nothing secret, but the same for all.
-        byte[] id = directory.secret(SYSTEM_TIMELINE, 16);
-        return new NodeSettings.Secrets(
-                new byte[0], "", new TimelineId(HexFormat.of().formatHex(id)));
+        return new NodeSettings.Secrets(new byte[0], "", platformId());
+    }
+
+    /** A join stores the ID. The node that created the platform has it only in its master key. */
+    private TimelineId platformId() throws IOException {
+        Path stored = DataDirectory.secretFile(directory.root(), SYSTEM_TIMELINE);
+        if (Files.exists(stored)) {
+            return new TimelineId(HexFormat.of().formatHex(directory.secret(SYSTEM_TIMELINE, 16)));
+        }
+        if (Files.exists(DataDirectory.secretFile(directory.root(), DataDirectory.MASTER_KEY))) {
+            return new MasterKeyFiles(directory.root()).current().platform();
+        }
+        throw new UserError("%s is missing, so this node does not know its platform: %s".formatted(stored, HOW_TO_JOIN));
     }
 }

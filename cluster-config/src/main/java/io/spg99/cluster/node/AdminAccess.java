@@ -14,7 +14,7 @@ import java.security.SecureRandom;
 public final class AdminAccess {
 
     /** Exists once the platform may have a catalog, in which the bootstrap key may be revoked. */
-    private static final String CATALOG_MARK = "catalog.opened";
+    public static final String CATALOG_MARK = "catalog.opened";
 
     private AdminAccess() {}
 

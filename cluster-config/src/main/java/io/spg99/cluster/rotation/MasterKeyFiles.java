@@ -22,7 +22,7 @@ public record MasterKeyFiles(Path data) {
 
     private static final String NEXT = "master.next.key";
 
-    /** Creates the key of a new platform if there is none. */
+    /** Creates the key of a new platform if there is none. The caller must know that no key was lost. */
     public StoredMasterKey open() throws IOException {
         if (!Files.exists(file(CURRENT))) {
             write(CURRENT, StoredMasterKey.parse(Base64.getEncoder().encodeToString(randomKey())));

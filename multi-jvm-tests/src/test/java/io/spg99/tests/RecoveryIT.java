@@ -171,7 +171,8 @@ class RecoveryIT {
                     dev.api().get("/v2/timelines/unknown").body().path("items").toString());
             Awaitility.await("the system database's former timeline is released")
                     .atMost(Limits.HANG)
-                    .until(() -> Files.exists(data.resolve("objects/system/%1$s/deferred/000000001/%1$s".formatted(platform()))));
+                    .until(() -> Files.exists(
+                            data.resolve("objects/system/%1$s/deferred/000000001/%1$s".formatted(platform()))));
             if (!Rounds.all()) {
                 return;
             }

@@ -65,7 +65,8 @@ class RunningThroughRecoveryIT {
                 assertEquals(202, deletion.status(), deletion::toString);
                 Awaitility.await("the database is deleted")
                         .atMost(Limits.HANG)
-                        .until(() -> current.api().get("/v2/tenants/demo/dbs/app").status() == 404);
+                        .until(() ->
+                                current.api().get("/v2/tenants/demo/dbs/app").status() == 404);
             }
             long lastCommit = client.get(PROMISED.toSeconds(), TimeUnit.SECONDS);
             assertTrue(lastCommit - recovered < PROMISED.toNanos(), "the old platform acknowledged for too long");

@@ -71,7 +71,8 @@ public final class FirstKeys {
                 || RecoveryNumber.read(directory.pki()) > 0
                 || hasTimelines(root.resolve("safekeepers"))
                 // Shared objects may be those of other platforms.
-                || (!DataDirectory.hasSharedObjects(root) && Files.isDirectory(directory.objects().resolve("system")));
+                || (!DataDirectory.hasSharedObjects(root)
+                        && Files.isDirectory(directory.objects().resolve("system")));
     }
 
     private static boolean hasTimelines(Path safekeepers) throws IOException {

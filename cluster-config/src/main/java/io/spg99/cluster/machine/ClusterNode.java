@@ -1,9 +1,7 @@
 package io.spg99.cluster.machine;
 
-import java.nio.file.Files;
-import io.spg99.cluster.dev.FirstKeys;
-import org.apache.pekko.actor.Cancellable;
 import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.dev.FirstKeys;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
@@ -26,6 +24,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -42,6 +41,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.Cancellable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -246,12 +246,14 @@ public final class ClusterNode {
         if (!hasJoined) {
             FirstSeed.requireNoPlatform(file);
             if (!file.otherSeeds().isEmpty() && FirstKeys.isUsed(directory)) {
-                throw new UserError("%s is missing, and the other nodes would not trust a new CA: start another control node, then %s"
-                        .formatted(directory.pki().resolve(PlatformPki.CA), HOW_TO_JOIN));
+                throw new UserError(
+                        "%s is missing, and the other nodes would not trust a new CA: start another control node, then %s"
+                                .formatted(directory.pki().resolve(PlatformPki.CA), HOW_TO_JOIN));
             }
         }
         if (hasJoined && file.roles().contains(Role.CONTROL) && !PlatformPki.isWholeIn(directory.pki())) {
-            throw new UserError("this node has joined without the role control, or has lost %s: %s".formatted(directory.pki().resolve(PlatformPki.CA_KEY), HOW_TO_JOIN));
+            throw new UserError("this node has joined without the role control, or has lost %s: %s"
+                    .formatted(directory.pki().resolve(PlatformPki.CA_KEY), HOW_TO_JOIN));
         }
     }
 
@@ -326,6 +328,7 @@ public final class ClusterNode {
         if (Files.exists(DataDirectory.secretFile(directory.root(), DataDirectory.MASTER_KEY))) {
             return new MasterKeyFiles(directory.root()).current().platform();
         }
-        throw new UserError("%s is missing, so this node does not know its platform: %s".formatted(stored, HOW_TO_JOIN));
+        throw new UserError(
+                "%s is missing, so this node does not know its platform: %s".formatted(stored, HOW_TO_JOIN));
     }
 }

@@ -1,10 +1,10 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.system.TimelineDeletion;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
@@ -152,7 +152,14 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
-                        new TimelineDeletion(systemTimeline, new Collector(storage.objects(), config.getDuration("spg99.pageserver.retention"), Clock.systemUTC(), gate::isOpen), Clock.systemUTC()),
+                        new TimelineDeletion(
+                                systemTimeline,
+                                new Collector(
+                                        storage.objects(),
+                                        config.getDuration("spg99.pageserver.retention"),
+                                        Clock.systemUTC(),
+                                        gate::isOpen),
+                                Clock.systemUTC()),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),

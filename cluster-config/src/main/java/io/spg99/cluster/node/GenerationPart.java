@@ -10,6 +10,7 @@ import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.tls.TlsIdentity;
@@ -40,6 +41,7 @@ final class GenerationPart implements PartNode.Part {
     /** Closed in this order. */
     private final List<AutoCloseable> resources = new ArrayList<>();
 
+    private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
     private final PageServices pages;
     private final ComputeNode compute;
 
@@ -60,7 +62,7 @@ final class GenerationPart implements PartNode.Part {
             resources.add(closeable);
         }
         PlatformPki pki = PlatformPki.open(settings.pki(), Clock.systemUTC());
-        pages = new PageServices(config, () -> pki.internal(TlsIdentity.MEMBER));
+        pages = new PageServices(config, pageservers, () -> pki.internal(TlsIdentity.MEMBER));
         resources.add(pages);
         // This process serves no metrics.
         MeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -93,6 +95,7 @@ final class GenerationPart implements PartNode.Part {
     @Override
     public Behavior<?> begin() {
         return Behaviors.<GenerationHost.Begin>setup(context -> {
+            context.getSystem().systemActorOf(pageservers.follow(), "pageserver-directory", Props.empty());
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));

@@ -1,14 +1,14 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.input.UserError;
-import io.spg99.cluster.system.RecoveryWatch;
-import io.spg99.cluster.system.SystemTimeline;
 import com.typesafe.config.Config;
+import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.JournalAddress;
+import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.SystemWriter;
 import io.spg99.gateway.server.GatewaySettings;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -225,7 +225,10 @@ public final class Node {
                 : Optional.empty();
         context.spawn(
                 RecoveryWatch.create(
-                        bucket, RecoveryWatch.INTERVAL, context.resources().blocking(), () -> superseded.complete(null)),
+                        bucket,
+                        RecoveryWatch.INTERVAL,
+                        context.resources().blocking(),
+                        () -> superseded.complete(null)),
                 "recovery-watch");
     }
 

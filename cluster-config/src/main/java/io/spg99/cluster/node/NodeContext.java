@@ -1,8 +1,8 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.system.SystemTimeline;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.Identities;
+import io.spg99.cluster.system.SystemTimeline;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;

@@ -10,6 +10,7 @@ import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.thread.Blocking;
@@ -59,6 +60,7 @@ final class NodeResources implements AutoCloseable {
     private final PrometheusMeterRegistry meters = new NodeMeters();
     private final ExecutorService blocking = blockingThreads();
     private final RequestOutcomes requests = new RequestOutcomes();
+    private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
 
     /** {@link #close} closes these in this order. */
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
@@ -80,7 +82,7 @@ final class NodeResources implements AutoCloseable {
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             Optional<TlsIdentity> compute =
                     settings.has(Role.COMPUTE) ? Optional.of(pki.internal(TlsIdentity.COMPUTE)) : Optional.empty();
-            PageServices pages = new PageServices(config, () -> pki.internal(TlsIdentity.MEMBER));
+            PageServices pages = new PageServices(config, pageservers, () -> pki.internal(TlsIdentity.MEMBER));
             resources.add(pages);
             storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, pages, compute));
         } else {
@@ -173,6 +175,11 @@ final class NodeResources implements AutoCloseable {
     /** How the requests to the bucket have ended. */
     RequestOutcomes requests() {
         return requests;
+    }
+
+    /** It is empty until {@link StorageDiscovery} has started. */
+    ReceptionistPageservers pageservers() {
+        return pageservers;
     }
 
     /** The threads for work that blocks. */

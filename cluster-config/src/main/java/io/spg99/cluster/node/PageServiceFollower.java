@@ -37,7 +37,6 @@ final class PageServiceFollower {
 
     static Behavior<Message> create(PageServices services) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            context.spawn(services.pageservers().follow(), "pageservers");
             ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                     Receptionist.Listing.class,
                     listing -> new Listed(listing.getServiceInstances(PageServiceLocator.KEY)));

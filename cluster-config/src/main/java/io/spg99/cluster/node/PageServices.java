@@ -31,7 +31,7 @@ final class PageServices implements AutoCloseable {
     private final boolean enabled;
     private final boolean localStorage;
     private final Optional<TlsIdentity> member;
-    private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
+    private final ReceptionistPageservers pageservers;
     private final Map<ActorRef<PageServiceLocator.Locate>, PageClient> clients = new ConcurrentHashMap<>();
     private volatile Optional<PageService> own = Optional.empty();
 
@@ -44,8 +44,12 @@ final class PageServices implements AutoCloseable {
         TlsIdentity get() throws IOException;
     }
 
-    /** @param member is not called if object storage is a directory, so that dev need not issue this certificate */
-    PageServices(Config config, MemberIdentity member) throws IOException {
+    /**
+     * @param pageservers the node's directory, which the caller keeps up to date
+     * @param member is not called if object storage is a directory, so that dev need not issue this certificate
+     */
+    PageServices(Config config, ReceptionistPageservers pageservers, MemberIdentity member) throws IOException {
+        this.pageservers = pageservers;
         this.localStorage = ObjectStorage.isLocal(config);
         this.enabled = !localStorage && config.getBoolean(ENABLED);
         this.member = localStorage ? Optional.empty() : Optional.of(member.get());
@@ -68,10 +72,6 @@ final class PageServices implements AutoCloseable {
 
     TlsIdentity member() {
         return member.orElseThrow();
-    }
-
-    ReceptionistPageservers pageservers() {
-        return pageservers;
     }
 
     /** Sets the service of this node's Pageserver, which is called without a socket. */

@@ -1,11 +1,11 @@
 package io.spg99.cluster.node;
 
-import io.spg99.cluster.system.TimelineDeletion;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.adoption.BucketService;
 import io.spg99.cluster.adoption.BucketTimelines;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryService;
 import io.spg99.nodes.pageserver.Pageserver;
@@ -85,8 +85,14 @@ final class PageserverRole {
                 clock);
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
         node.spawn(
-                HistoryService.create(
-                        new PageserverHistory(uploader, sealer, collector, new TimelineDeletion(node.systemTimeline(), collector, clock), new CommitReader(objects), worker, gate)),
+                HistoryService.create(new PageserverHistory(
+                        uploader,
+                        sealer,
+                        collector,
+                        new TimelineDeletion(node.systemTimeline(), collector, clock),
+                        new CommitReader(objects),
+                        worker,
+                        gate)),
                 "history");
         SystemTimeline system = new SystemTimeline(
                 storage.objects(),

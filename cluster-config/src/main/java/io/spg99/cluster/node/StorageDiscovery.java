@@ -18,13 +18,14 @@ final class StorageDiscovery {
 
     private final NodeContext node;
     private final ReceptionistSafekeepers safekeepers = new ReceptionistSafekeepers();
-    private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
+    private final ReceptionistPageservers pageservers;
     private final PageserverGate gate;
     private final StoreReports reports;
     private final CompletableFuture<Void> quorum = new CompletableFuture<>();
 
     StorageDiscovery(NodeContext node) {
         this.node = node;
+        this.pageservers = node.resources().pageservers();
         Cluster cluster = Cluster.get(node.system());
         this.gate = new PageserverGate(
                 pageservers,

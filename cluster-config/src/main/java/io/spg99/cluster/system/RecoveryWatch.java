@@ -52,7 +52,8 @@ public final class RecoveryWatch {
                             KEY,
                             context.messageAdapter(
                                     Receptionist.Listing.class,
-                                    listing -> new Listed(!listing.getAllServiceInstances(KEY).isEmpty()))));
+                                    listing -> new Listed(
+                                            !listing.getAllServiceInstances(KEY).isEmpty()))));
             context.getSelf().tell(Tick.INSTANCE);
             return Behaviors.receiveMessage(message -> {
                 switch (message) {

@@ -1,7 +1,5 @@
 package io.spg99.cluster.system;
 
-import java.time.format.DateTimeParseException;
-import java.time.Instant;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.object.ObjectStore;
@@ -14,6 +12,8 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

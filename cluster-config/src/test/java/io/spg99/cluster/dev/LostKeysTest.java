@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.machine.ClusterNode;
+import io.spg99.cluster.node.Role;
+import io.spg99.cluster.node.RoleIdentities;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.rotation.MasterKeyFiles;
-import io.spg99.cluster.input.Ports;
-import io.spg99.cluster.node.RoleIdentities;
-import io.spg99.cluster.node.Role;
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -82,7 +82,8 @@ class LostKeysTest {
         try (Socket otherSeed = new Socket()) {
             otherSeed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             int port = Ports.requireFree("127.0.0.1", 0, "");
-            Path file = Files.writeString(directory.resolve("node.conf"), """
+            Path file = Files.writeString(
+                    directory.resolve("node.conf"), """
                     spg99.node { roles = [%1$s], data = "%2$s" }
                     spg99 { address.advertise = "127.0.0.1", status.port = 0, control.port = 0 }
                     spg99.cluster { port = %3$d, seeds = ["127.0.0.1:%3$d", "127.0.0.1:%4$d"] }
@@ -119,6 +120,7 @@ class LostKeysTest {
 
         assertRefusedWithout("secrets/system.timeline", () -> startNode("compute"));
     }
+
     private String ensure() throws IOException {
         try (DataDirectory opened = open()) {
             return FirstKeys.ensure(opened, said::add).fingerprint();

@@ -67,6 +67,8 @@ class RunningThroughRecoveryIT {
                         .atMost(Limits.HANG)
                         .until(() ->
                                 current.api().get("/v2/tenants/demo/dbs/app").status() == 404);
+                ApiClient.Answer unknown = current.api().get("/v2/timelines/unknown");
+                assertEquals("[]", unknown.body().path("items").toString(), "kept timelines count as deleted");
             }
             long lastCommit = client.get(PROMISED.toSeconds(), TimeUnit.SECONDS);
             assertTrue(lastCommit - recovered < PROMISED.toNanos(), "the old platform acknowledged for too long");

@@ -2,6 +2,7 @@ package io.spg99.cluster.adoption;
 
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Base;
@@ -12,7 +13,6 @@ import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.WalFiles;
-import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Manifest;
@@ -37,14 +37,14 @@ public final class BucketTimelines {
     private final ObjectStore objects;
     private final SystemTimeline system;
     private final BaseImages images;
-    private final Collector collector;
+    private final TimelineDeletion deletion;
     private final Pins pins;
 
-    public BucketTimelines(ObjectStore objects, SystemTimeline system, BaseImages images, Collector collector) {
+    public BucketTimelines(ObjectStore objects, SystemTimeline system, BaseImages images, TimelineDeletion deletion) {
         this.objects = objects;
         this.system = system;
         this.images = images;
-        this.collector = collector;
+        this.deletion = deletion;
         this.pins = new Pins(objects);
     }
 
@@ -65,6 +65,7 @@ public final class BucketTimelines {
     List<TimelineId> list() throws IOException {
         List<String> names = objects.listDirectories("timelines/");
         Set<TimelineId> omitted = new HashSet<>(pins.timelines(Pins.DELETED));
+        omitted.addAll(system.deferredDeletions(system.recovery()));
         omitted.add(system.id());
         for (int number = system.latestRecovery(); number > 0; number--) {
             omitted.add(system.base(number).timeline().timeline());
@@ -78,7 +79,8 @@ public final class BucketTimelines {
 
     /** Returns empty if the timeline has been deleted. */
     Optional<Timeline> describe(TimelineId id) throws IOException {
-        if (pins.isDeleted(id)) {
+        // A sweep puts the marker before it removes the deferral, so this order misses neither.
+        if (system.isDeletionDeferred(id) || pins.isDeleted(id)) {
             return Optional.empty();
         }
         long bytes = new SnapshotStore(objects, id).storedBytes();
@@ -96,7 +98,7 @@ public final class BucketTimelines {
     }
 
     void delete(TimelineId id) throws IOException {
-        collector.delete(id);
+        deletion.delete(id);
     }
 
     /** No database has the timeline, so its id takes the place of the database's id and name. */

@@ -84,23 +84,15 @@ final class PageserverRole {
                 settings,
                 clock);
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
+        SystemTimeline system = node.systemTimeline();
+        TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);
         node.spawn(
                 HistoryService.create(new PageserverHistory(
-                        uploader,
-                        sealer,
-                        collector,
-                        new TimelineDeletion(node.systemTimeline(), collector, clock),
-                        new CommitReader(objects),
-                        worker,
-                        gate)),
+                        uploader, sealer, collector, deletion, new CommitReader(objects), worker, gate)),
                 "history");
-        SystemTimeline system = new SystemTimeline(
-                storage.objects(),
-                node.settings().secrets().systemTimeline(),
-                node.settings().member().recovery());
         node.spawn(
                 BucketService.create(
-                        new BucketTimelines(objects, system, storage.images(), collector),
+                        new BucketTimelines(objects, system, storage.images(), deletion),
                         node.resources().blocking()),
                 "bucket-timelines");
     }

@@ -244,6 +244,10 @@ public final class SystemTimeline {
         objects.putIfAbsent(deferred(recovery) + timeline, new byte[0]);
     }
 
+    public boolean isDeletionDeferred(TimelineId timeline) throws IOException {
+        return objects.exists(deferred(recovery) + timeline);
+    }
+
     void forgetDeferredDeletion(TimelineId timeline) throws IOException {
         objects.delete(deferred(recovery) + timeline);
     }

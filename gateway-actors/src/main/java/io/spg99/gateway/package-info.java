@@ -1,4 +1,4 @@
-/** The Gateway: one TLS endpoint for every database. Knows nobody; states what it needs as ports. */
+/** The Gateway: one TLS endpoint for every database. It depends only on interfaces that other modules implement. */
 @NullMarked
 package io.spg99.gateway;
 

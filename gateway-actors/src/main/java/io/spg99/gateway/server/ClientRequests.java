@@ -387,7 +387,7 @@ final class ClientRequests {
         if (statement == null) {
             // It may be a statement of SQL's PREPARE. If it is not, PostgreSQL reports that it is missing.
             effects.add(Effects.OPAQUE);
-            responses.add(ResponseQueue.Kind.BIND);
+            statements.bindUnknown();
             tracker.bind(name);
             return Outcome.DONE;
         }

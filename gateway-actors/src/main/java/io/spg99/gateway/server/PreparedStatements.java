@@ -5,6 +5,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
 import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
+import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Effects;
 import io.spg99.gateway.wire.Protocol;
@@ -55,6 +56,8 @@ final class PreparedStatements {
     private @Nullable ClientStatement unnamed;
     /** The statement that was bound last. Drivers describe its portal next, and cache the answer. */
     private @Nullable ClientStatement bound;
+
+    private String boundPortal = "";
     /** The answer that must arrive before the next message can be forwarded. */
     private StatementNames.@Nullable Awaited blockedOn;
 
@@ -117,6 +120,8 @@ final class PreparedStatements {
     void simpleQuery() {
         names.batchEnds();
         forgetUnnamed();
+        // The query may declare a cursor with the portal's name.
+        bound = null;
     }
 
     /**
@@ -163,6 +168,8 @@ final class PreparedStatements {
         if (!ensurePrepared(existing)) {
             return false;
         }
+        // The duplicate is the error that this request gets, whatever the columns are.
+        existing.takeStale();
         responses.add(ResponseQueue.Kind.PARSE);
         message.rename(message.body(), nameEnd, serverName(existing));
         return true;
@@ -230,7 +237,7 @@ final class PreparedStatements {
         ByteBuf close = message.allocate(64);
         ClientMessages.close(close, statement.name());
         message.insert(close);
-        responses.add(new StatementReplies.OwnClose(server.has(statement) ? statement : null, server));
+        responses.add(new StatementReplies.OwnClose(server.copyOf(statement), server));
         server.forget(statement);
     }
 
@@ -239,13 +246,14 @@ final class PreparedStatements {
     }
 
     /**
-     * Prepares the statement on the server connection if it is missing there.
+     * Prepares the statement on the server connection if it has no copy that suits this client.
      *
      * @return false if an answer must arrive first
      */
     boolean ensurePrepared(ClientStatement statement) {
         ServerConnection server = message.server();
-        boolean present = statement.unnamed ? server.hasUnnamed(statement) : server.has(statement.server);
+        StatementCopy copy = server.copyOf(statement.server);
+        boolean present = statement.unnamed ? server.hasUnnamed(statement) : copy != null && copy.suits(statement);
         if (present || statement.stale || !statement.carried) {
             return true;
         }
@@ -253,11 +261,10 @@ final class PreparedStatements {
         if (statement.unnamed) {
             server.rememberUnnamed(statement);
         } else {
+            closeOnServer(statement.server);
             closeLeastRecentlyUsed();
-            // The statement should not be there. If it is, this Close avoids an error.
-            ClientMessages.close(own, statement.server.name());
-            server.remember(statement.server);
-            responses.add(new StatementReplies.OwnClose(null, server));
+            copy = new StatementCopy(statement.server);
+            server.remember(copy);
         }
         ClientMessages.parse(own, serverName(statement), statement.server.body());
         responses.add(new StatementReplies.OwnParse(statement, server));
@@ -268,7 +275,7 @@ final class PreparedStatements {
         ClientMessages.describe(own, serverName(statement));
         ClientMessages.flush(own);
         StatementNames.Awaited description = new StatementNames.Awaited();
-        responses.add(new StatementReplies.OwnDescribe(statement, description));
+        responses.add(new StatementReplies.OwnDescribe(statement, copy, description));
         message.insert(own);
         blockedOn = description;
         return false;
@@ -279,26 +286,44 @@ final class PreparedStatements {
     /** Forwards a Bind, after {@link #ensurePrepared}. */
     void bind(ClientStatement statement, int nameStart, int nameEnd) {
         bound = statement;
-        if (statement.stale) {
-            responses.add(new StatementReplies.StaleBind());
-            message.rename(nameStart, nameEnd, NO_STATEMENT);
-        } else {
-            responses.add(ResponseQueue.Kind.BIND);
-            if (!statement.unnamed) {
-                message.rename(nameStart, nameEnd, statement.server.name());
-            }
+        boundPortal = message.name(message.body(), nameStart - 1);
+        if (refuseIfStale(statement, ResponseQueue.Kind.BIND, nameStart, nameEnd)) {
+            return;
         }
+        responses.add(ResponseQueue.Kind.BIND);
+        if (!statement.unnamed) {
+            message.rename(nameStart, nameEnd, statement.server.name());
+        }
+    }
+
+    /** Forwards a Bind of a name that no Parse has given. */
+    void bindUnknown() {
+        bound = null;
+        responses.add(ResponseQueue.Kind.BIND);
+    }
+
+    /** Makes the request fail if the statement's columns have changed. The next request compares them again. */
+    private boolean refuseIfStale(ClientStatement statement, ResponseQueue.Kind request, int nameStart, int nameEnd) {
+        if (!statement.takeStale()) {
+            return false;
+        }
+        if (statement.unnamed) {
+            message.server().forgetUnnamed();
+        }
+        responses.add(new StatementReplies.Stale(request));
+        message.rename(nameStart, nameEnd, NO_STATEMENT);
+        return true;
     }
 
     /** @return false if an answer must arrive first */
     boolean describe() {
-        if (!message.namesStatement()) {
-            describePortal();
-            return true;
-        }
-        int nameStart = message.body() + 1;
+        int nameStart = message.after(message.body());
         int nameEnd = message.stringEnd(nameStart);
         String name = message.name(nameStart, nameEnd);
+        if (!message.namesStatement()) {
+            describePortal(name);
+            return true;
+        }
         if (blockIfUncertain(name)) {
             return false;
         }
@@ -310,20 +335,28 @@ final class PreparedStatements {
         if (!ensurePrepared(statement)) {
             return false;
         }
-        responses.add(new StatementReplies.ClientDescribe(ResponseQueue.Kind.DESCRIBE_STATEMENT, statement));
+        if (refuseIfStale(statement, ResponseQueue.Kind.DESCRIBE_STATEMENT, nameStart, nameEnd)) {
+            return true;
+        }
+        expectDescription(ResponseQueue.Kind.DESCRIBE_STATEMENT, statement);
         if (!statement.unnamed) {
             message.rename(nameStart, nameEnd, statement.server.name());
         }
         return true;
     }
 
-    private void describePortal() {
+    private void describePortal(String name) {
         ClientStatement ofPortal = bound;
-        if (ofPortal != null && ofPortal.described == 0) {
-            responses.add(new StatementReplies.ClientDescribe(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal));
+        if (ofPortal != null && ofPortal.described == 0 && name.equals(boundPortal)) {
+            expectDescription(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal);
         } else {
             responses.add(ResponseQueue.Kind.DESCRIBE_PORTAL);
         }
+    }
+
+    private void expectDescription(ResponseQueue.Kind kind, ClientStatement statement) {
+        StatementCopy copy = message.server().copyOf(statement.server);
+        responses.add(new StatementReplies.ClientDescribe(kind, statement, copy));
     }
 
     /** @return false if an answer must arrive first */

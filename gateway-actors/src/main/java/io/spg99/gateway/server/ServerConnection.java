@@ -9,6 +9,7 @@ import io.spg99.gateway.session.BackendReport;
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerSession;
 import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.BackendLogin;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.InternalQuery;
@@ -98,7 +99,7 @@ final class ServerConnection implements BackendConnection.Listener {
     /** The parameters that PostgreSQL reports; interned by the pool. */
     private Map<String, String> reported = Map.of();
     /** Named prepared statements, the least recently used first. */
-    private final LinkedHashMap<ServerStatement, Boolean> prepared = new LinkedHashMap<>(16, 0.75f, true);
+    private final LinkedHashMap<ServerStatement, StatementCopy> prepared = new LinkedHashMap<>(16, 0.75f, true);
 
     private @Nullable ClientStatement unnamed;
     /** The number of the session that used this connection last; zero at first. */
@@ -279,10 +280,16 @@ final class ServerConnection implements BackendConnection.Listener {
         return !statement.carried() || prepared.get(statement) != null;
     }
 
+    /** Null if the statement is missing here, and for an unnamed or uncarried statement. */
+    @Nullable
+    StatementCopy copyOf(ServerStatement statement) {
+        return prepared.get(statement);
+    }
+
     /** An uncarried statement is not listed, because it must never be closed to make room. */
-    void remember(ServerStatement statement) {
-        if (statement.carried()) {
-            prepared.put(statement, Boolean.TRUE);
+    void remember(StatementCopy copy) {
+        if (copy.statement.carried()) {
+            prepared.put(copy.statement, copy);
         }
     }
 

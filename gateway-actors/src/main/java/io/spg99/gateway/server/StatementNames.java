@@ -4,6 +4,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.ServerStatement;
 import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.StatementCache;
+import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ResponseQueue;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -136,7 +137,7 @@ final class StatementNames {
         change.give();
         count++;
         textBytes += statement.server.body().length;
-        server.remember(statement.server);
+        server.remember(new StatementCopy(statement.server));
         return new Given(change, server);
     }
 

@@ -1,7 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.session.ClientStatement;
-import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ResponseQueue;
 import io.spg99.gateway.wire.SqlError;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +34,11 @@ final class StatementReplies {
     /** The answer to a client's Describe. Drivers cache it, so the Gateway remembers what the client was told. */
     static final class ClientDescribe extends ResponseQueue.Expected {
         private final ClientStatement statement;
+        private final @Nullable StatementCopy copy;
 
-        ClientDescribe(ResponseQueue.Kind kind, ClientStatement statement) {
+        ClientDescribe(ResponseQueue.Kind kind, ClientStatement statement, @Nullable StatementCopy copy) {
             super(kind, false);
+            this.copy = copy;
             this.statement = statement;
         }
 
@@ -48,24 +50,27 @@ final class StatementReplies {
         @Override
         protected void described(long fingerprint) {
             statement.rememberDescription(fingerprint);
+            if (copy != null) {
+                copy.rememberDescription(fingerprint);
+            }
         }
     }
 
     /** The answer to a Close of the Gateway. If the backend skips it, the statement is still prepared. */
     static final class OwnClose extends ResponseQueue.Expected {
-        private final @Nullable ServerStatement statement;
+        private final @Nullable StatementCopy closed;
         private final ServerConnection server;
 
-        OwnClose(@Nullable ServerStatement statement, ServerConnection server) {
+        OwnClose(@Nullable StatementCopy closed, ServerConnection server) {
             super(ResponseQueue.Kind.CLOSE, true);
-            this.statement = statement;
+            this.closed = closed;
             this.server = server;
         }
 
         @Override
         protected void undone() {
-            if (statement != null) {
-                server.remember(statement);
+            if (closed != null) {
+                server.remember(closed);
             }
         }
     }
@@ -94,10 +99,12 @@ final class StatementReplies {
     /** The answer to a Describe of the Gateway, which shows whether the client's description is still right. */
     static final class OwnDescribe extends ResponseQueue.Expected {
         private final ClientStatement statement;
+        private final @Nullable StatementCopy copy;
         private final StatementNames.Awaited answer;
 
-        OwnDescribe(ClientStatement statement, StatementNames.Awaited answer) {
+        OwnDescribe(ClientStatement statement, @Nullable StatementCopy copy, StatementNames.Awaited answer) {
             super(ResponseQueue.Kind.DESCRIBE_STATEMENT, true);
+            this.copy = copy;
             this.answer = answer;
             this.statement = statement;
         }
@@ -110,6 +117,9 @@ final class StatementReplies {
         @Override
         protected void described(long fingerprint) {
             statement.checkDescription(fingerprint);
+            if (copy != null) {
+                copy.rememberDescription(fingerprint);
+            }
         }
 
         @Override
@@ -124,9 +134,9 @@ final class StatementReplies {
     }
 
     /** PostgreSQL refuses a statement whose description has changed. This gives the same error on any connection. */
-    static final class StaleBind extends ResponseQueue.Expected {
-        StaleBind() {
-            super(ResponseQueue.Kind.BIND, false);
+    static final class Stale extends ResponseQueue.Expected {
+        Stale(ResponseQueue.Kind kind) {
+            super(kind, false);
         }
 
         @Override

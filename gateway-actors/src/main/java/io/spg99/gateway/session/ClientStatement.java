@@ -4,20 +4,24 @@ package io.spg99.gateway.session;
 public final class ClientStatement {
 
     public final ServerStatement server;
-    /** It is the unnamed one: prepared as such on a server connection, and nobody else's. */
+    /** The unnamed statement is also unnamed on a server connection, and no other client shares it. */
     public final boolean unnamed;
     /** Fingerprint of the description that the client was given; zero if it asked for none. */
     public long described;
-    /** The description has changed: as with PostgreSQL, it cannot be used any more. */
+    /** A server connection has just described other columns, so the request that waited for that must fail. */
     public boolean stale;
 
     /** It can be prepared on another server connection. */
     public final boolean carried;
 
+    /** The number of the client's Parse among all those of this text. */
+    final long parse;
+
     public ClientStatement(ServerStatement server, boolean unnamed) {
         this.server = server;
         this.unnamed = unnamed;
         carried = server.carried();
+        parse = ++server.parses;
     }
 
     /** Records the description that the client was given. */
@@ -27,6 +31,16 @@ public final class ClientStatement {
 
     /** Marks the statement as stale if a server connection describes it differently from what the client was given. */
     public void checkDescription(long fingerprint) {
-        stale = described != fingerprint;
+        stale = described != fingerprint && server.hasFixedColumns();
+        if (!stale) {
+            described = fingerprint;
+        }
+    }
+
+    /** Returns whether the statement is stale, and clears the mark, because the old columns may return later. */
+    public boolean takeStale() {
+        boolean was = stale;
+        stale = false;
+        return was;
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.gateway.session;
 
 import io.spg99.gateway.wire.Statement;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,10 @@ public final class ServerStatement {
 
     private static final byte[] NO_BODY = new byte[0];
 
+    /** FETCH or EXECUTE, after any comments. The quantifiers are possessive, so that the match takes linear time. */
+    private static final Pattern FETCH_OR_EXECUTE = Pattern.compile(
+            "(?:\\s++|--[^\\n]*+|/\\*(?:[^*]++|\\*(?!/))*+\\*/)*+(?:FETCH|EXECUTE)\\b", Pattern.CASE_INSENSITIVE);
+
     private final byte[] name;
     /** What follows the name in a Parse message: the text, the types of parameters. */
     private byte[] body;
@@ -24,6 +29,8 @@ public final class ServerStatement {
     private final int effects;
     private final Statement verdict;
     int references;
+    /** How often clients have sent a Parse of this text. */
+    long parses;
     /** Under which the cache shares it; null if it belongs to one client. */
     StatementCache.@Nullable Key key;
 
@@ -56,6 +63,13 @@ public final class ServerStatement {
     void dropBody() {
         body = NO_BODY;
         key = null;
+    }
+
+    /** FETCH and EXECUTE return the columns of a cursor or of another statement, and PostgreSQL lets those change. */
+    boolean hasFixedColumns() {
+        return !FETCH_OR_EXECUTE
+                .matcher(new String(body, StandardCharsets.ISO_8859_1))
+                .lookingAt();
     }
 
     public int effects() {

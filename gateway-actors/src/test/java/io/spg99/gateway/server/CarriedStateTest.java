@@ -23,6 +23,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -163,6 +164,19 @@ class CarriedStateTest extends TwoServerConnections {
             execute(other, "DO $$ BEGIN PERFORM 1; END $$");
             assertEquals("1", query(other, "SELECT 1"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"unknown = 1, 42602", "check_asserts = maybe, 22023", "variable_conflict = error, 42501"})
+    void givenAModuleThatAnotherClientHasLoaded_thenItsSettingsAreCheckedAtOnce(String setting, String state)
+            throws Exception {
+        try (Connection direct = postgres.adminOf(TestPostgres.DATABASE)) {
+            execute(direct, "SET ROLE " + TestPostgres.USER + "; SET plpgsql." + setting);
+        }
+        othersTakeTheServerConnection();
+        execute(connect(), "DO $$ BEGIN END $$");
+
+        assertState(state, connect(), "SET plpgsql." + setting);
     }
 
     @Test

@@ -43,8 +43,11 @@ public final class BackendStream {
 
     private static final long PRIME = 0x100000001b3L;
 
-    /** Of a column's description, between its name and its format: table, attribute, type, length, modifier. */
-    private static final int COLUMN_BYTES = 4 + 2 + 4 + 2 + 4;
+    /** The OID of a column's table and its position there, which follow its name in a description. */
+    private static final int ORIGIN_BYTES = 4 + 2;
+
+    /** The OID, length and modifier of a column's type, which follow its origin. */
+    private static final int TYPE_BYTES = 4 + 2 + 4;
 
     /** Longest tag looked for in CommandComplete, header included. */
     private static final int TAG_BYTES = 20;
@@ -277,7 +280,10 @@ public final class BackendStream {
         return responses.onMessage(type);
     }
 
-    /** Of a RowDescription but for the formats of its columns, which are the portal's business; never zero. */
+    /**
+     * Hashes the names, types and type modifiers of a RowDescription, and never returns zero. PostgreSQL compares these
+     * to decide whether a result has changed. It ignores the table that a column comes from, and its format.
+     */
     private static long fingerprint(ByteBuf buffer, int index, int bytes) {
         long hash = bytes;
         int end = index + bytes;
@@ -286,9 +292,8 @@ public final class BackendStream {
             while (i < end && buffer.getByte(i) != 0) {
                 hash = hash * PRIME ^ buffer.getByte(i++);
             }
-            // The zero; the column's origin and type.
-            int numbers = Math.min(i + 1 + COLUMN_BYTES, end);
-            for (; i < numbers; i++) {
+            i += 1 + ORIGIN_BYTES;
+            for (int typeEnd = Math.min(i + TYPE_BYTES, end); i < typeEnd; i++) {
                 hash = hash * PRIME ^ buffer.getByte(i);
             }
             i += Short.BYTES;

@@ -9,18 +9,18 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Where a timeline ends, decided from two or three promises.
+ * The value that a ballot adopts at the end of phase 1: where the timeline ends, chosen from a quorum of promises.
  *
- * <p>The most advanced log wins, ordered by (generation it was established for, flushed position). A commit that a client
- * was told of is on two Safekeepers, so one of any two promises has it; and a generation begins only after two Safekeepers
- * are established for it, so a log established for an older one cannot hold a commit that a younger one lacks. The
- * generation of the last byte would not do: one that dies before it has written anything may have shown its end to
- * readers, and a log that it has left out would outweigh it.
+ * <p>The log with the highest accepted ballot wins, and the longest one among equals. A log's accepted ballot is the
+ * generation for which it was last established. An acknowledged commit is on a quorum, so every quorum of promises
+ * includes it. A generation begins only after a quorum is established for it, so a log of an older ballot cannot have
+ * a commit that a log of a newer ballot lacks. Logs of the same ballot share one history, because a ballot chooses once.
  *
- * <p>Logs established for the same generation are of one history, one of them perhaps shorter: a generation chooses once.
+ * <p>The generation of a log's last byte would be the wrong order. A generation can show its recovery LSN to readers
+ * and die before it writes a byte. A log that it had discarded could then win the next choice.
  *
- * @param history lineage up to {@code end}, without empty terms
- * @param donors  those that have all of it, nothing of them to be cut off first
+ * @param history the generations up to {@code end}, without those that wrote nothing
+ * @param donors  the acceptors that have all WAL of that history up to {@code end}
  */
 public record QuorumDecision(WalHistory history, Lsn end, List<WalSource> donors) {
 

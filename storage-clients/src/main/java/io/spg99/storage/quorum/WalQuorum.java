@@ -16,14 +16,14 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Speaks for a timeline's three Safekeepers. Child of the Database actor, which restarts it by starting a new generation.
- * What it does is {@link QuorumProtocol}'s.
+ * The actor that runs {@link QuorumProtocol}, the proposer of a timeline. It is a child of the Database actor, which
+ * restarts it by starting a new generation.
  */
 public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
 
     private record FromSafekeeper(SafekeeperReply reply) implements QuorumCommand.Private {}
 
-    /** Two lives, on whatever nodes, must not draw the same number. */
+    /** Draws the owner tokens. No two proposers in the cluster may have the same one. */
     private static final SecureRandom OWNERS = new SecureRandom();
 
     private final QuorumProtocol protocol;

@@ -1,0 +1,38 @@
+package io.spg99.storage.quorum;
+
+import io.spg99.storage.quorum.AcceptorRequests.Link;
+import io.spg99.storage.safekeeper.SafekeeperId;
+
+/**
+ * Creates the timeline on the acceptors. The request is answered when a quorum has it, and the third acceptor is asked
+ * until the deadline. If it misses the deadline, the first ballot restores it like one that has lost its disk.
+ */
+final class CreatePhase {
+
+    private final Proposer proposer;
+    private final AcceptorRequests requests;
+
+    CreatePhase(Proposer proposer, AcceptorRequests requests) {
+        this.proposer = proposer;
+        this.requests = requests;
+    }
+
+    void ask(Link link) {
+        if (!link.acceptor().hasAnswered()) {
+            requests.create(link);
+        }
+    }
+
+    void onCreated(Acceptor acceptor) {
+        if (proposer.phase() != Phase.CREATING) {
+            return;
+        }
+        acceptor.onAnswered();
+        if (proposer.acceptors.count(Acceptor::hasAnswered) == SafekeeperId.QUORUM) {
+            proposer.answer(new QuorumReply.Created());
+        }
+        if (proposer.acceptors.all(Acceptor::hasAnswered)) {
+            proposer.becomeIdle();
+        }
+    }
+}

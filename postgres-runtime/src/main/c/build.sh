@@ -42,6 +42,7 @@ describe() {
             loss="sessions are asked after each transaction"
             ;;
         spg99_readthrough)
+            options="$options -D_GNU_SOURCE"
             libraries=-ldl
             loss="everything is fetched before PostgreSQL starts"
             ;;

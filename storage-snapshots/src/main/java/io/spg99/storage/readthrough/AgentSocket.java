@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * The Unix socket on which PostgreSQL's processes ask for blocks. Each process has its own connection, and waits for at
  * most one reply. Connections are served on the thread of the {@link EventLoop}, which also closes them.
  *
- * <p>The protocol is little endian, and spg99_readthrough.c is its other side:
+ * <p>The protocol is little endian, and spg99_readthrough/agent.c is its other side:
  *
  * <pre>
  * process -> agent   u32 kind, u32 index of the file in the map, u32 first block, u32 number of blocks

@@ -22,7 +22,8 @@ import java.util.SortedMap;
 
 /**
  * Which blocks of which files are on the local disk: a file that the agent and all processes of one PostgreSQL server have
- * mapped, and change by compare-and-swap. docs/internals/read-through.md describes it; spg99_readthrough.c is the other user.
+ * mapped, and change by compare-and-swap. docs/internals/read-through.md describes it. The library declares the same
+ * format in spg99_readthrough/presence_map.h.
  *
  * <pre>
  * header   magic 8 bytes "SPG99RT3", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,

@@ -1,0 +1,151 @@
+/*
+ * Asks the agent for blocks over its Unix socket; io.spg99.storage.readthrough.AgentSocket is the other side. Each
+ * process has its own connection, with one request at a time. A hint gets no reply.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "readthrough.h"
+
+struct request
+{
+    uint32_t kind; /* NEED: reply when the blocks are local; HINT: they will be read soon */
+    uint32_t file; /* index of the entry */
+    uint32_t first;
+    uint32_t count;
+};
+
+#define NEED 1
+#define HINT 2
+
+/* The reply is one 32-bit number. 0 means "check the map again", and any other value that the fetch has failed. */
+
+static int agent = -1;
+static pid_t agent_owner; /* the process that opened it; a child must not use its parent's connection */
+
+static void disconnect(void)
+{
+    LIBC(close)(agent);
+    agent = -1;
+}
+
+static bool connected(void)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    if (agent >= 0 && agent_owner == getpid())
+        return true;
+    if (agent >= 0)
+        disconnect();
+    agent = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (agent < 0)
+        return false;
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket", agent_directory);
+    if (connect(agent, (struct sockaddr *) &address, sizeof(address)) != 0)
+    {
+        disconnect();
+        return false;
+    }
+    agent_owner = getpid();
+    return true;
+}
+
+void send_hint(struct entry *entry, uint32_t first, uint32_t count)
+{
+    struct request request = {HINT, (uint32_t) (entry - entries), first, count};
+    int before = errno;
+
+    if (connected())
+    {
+        ssize_t sent = send(agent, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT);
+
+        if (sent != (ssize_t) sizeof(request) && !(sent < 0 && (errno == EAGAIN || errno == EINTR)))
+            disconnect();
+    }
+    errno = before;
+}
+
+/* Returns 0 if the agent has answered, 1 if the connection was lost, and -1 at the deadline. */
+static int receive(uint32_t *status, int64_t deadline_ms)
+{
+    for (;;)
+    {
+        struct pollfd ready = {.fd = agent, .events = POLLIN};
+        int64_t left = deadline_ms - now_ms();
+        ssize_t got;
+
+        if (left <= 0)
+            return -1;
+        if (poll(&ready, 1, (int) left) <= 0)
+            continue;
+        got = recv(agent, status, sizeof(*status), MSG_DONTWAIT);
+        if (got == (ssize_t) sizeof(*status))
+            return 0;
+        if (!(got < 0 && (errno == EAGAIN || errno == EINTR)))
+            return 1;
+    }
+}
+
+/* Returns 0 when the agent has fetched the blocks, and -1 with EIO if it fails or the deadline passes. */
+static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t deadline_ms)
+{
+    struct request request = {NEED, (uint32_t) (entry - entries), first, count};
+    long nap_us = 1000;
+
+    while (now_ms() < deadline_ms)
+    {
+        uint32_t status;
+
+        if (connected() && send(agent, &request, sizeof(request), MSG_NOSIGNAL) == (ssize_t) sizeof(request))
+        {
+            int outcome = receive(&status, deadline_ms);
+
+            if (outcome == 0 && status == 0)
+                return 0;
+            if (outcome == 0)
+                break;
+        }
+        /* The agent is gone or restarts. A new connection keeps a late reply from answering the next request. */
+        if (agent >= 0)
+            disconnect();
+        nap(nap_us);
+        if (nap_us < 64000)
+            nap_us *= 2;
+    }
+    errno = EIO;
+    return -1;
+}
+
+/* Waits until blocks first to end - 1 are readable. The agent may evict them again at any time; see read_blocks. */
+int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
+{
+    struct backoff backoff = {0};
+    int64_t deadline_ms = 0;
+
+    /* The caller needs the blocks in this file. The source has those of the base image too. */
+    for (uint32_t block = first; block < end; block++)
+        change_state(entry, block, IN_IMAGE, MISSING);
+    while (!check_readable(entry, first, end, &first))
+    {
+        if (deadline_ms == 0)
+            deadline_ms = now_ms() + limit_ms();
+        if (place_of(entry) == PLACE_GONE)
+        {
+            errno = EIO;
+            return -1;
+        }
+        if (state_of(entry, first) == WRITING)
+        {
+            if (wait_more(&backoff) != 0)
+                return -1;
+        }
+        else if (need(entry, first, end - first, deadline_ms) != 0)
+            return -1;
+        else if ((state_of(entry, first) & READABLE) == 0 && wait_more(&backoff) != 0)
+            return -1;
+    }
+    return 0;
+}

@@ -1,0 +1,34 @@
+/*
+ * Keeps temporary files from filling the disk. All databases of a node share that disk, often with a Safekeeper. A sort
+ * or a hash gets ENOSPC when less than the reserve is free, so that there is still room for WAL.
+ */
+#include <errno.h>
+#include <sys/vfs.h>
+
+#include "readthrough.h"
+
+#define RESERVE (1ULL << 30) /* bytes */
+#define RESERVE_PART 10 /* the reserve of a small disk is at most a tenth of it */
+#define LOOK_AFTER (1U << 20) /* the free space is checked whenever this process has written so many bytes */
+
+bool leaves_reserve(int fd, size_t length)
+{
+    static size_t written = LOOK_AFTER;
+    struct statfs disk;
+    uint64_t unit;
+
+    written += length;
+    if (written < LOOK_AFTER)
+        return true;
+    if (fstatfs(fd, &disk) == 0)
+    {
+        unit = (uint64_t) disk.f_bsize;
+        if (disk.f_bavail * unit < RESERVE && disk.f_bavail < disk.f_blocks / RESERVE_PART)
+        {
+            errno = ENOSPC;
+            return false;
+        }
+    }
+    written = 0;
+    return true;
+}

@@ -102,7 +102,7 @@ class SleepMaintenanceTest {
         becomeIdle();
         for (int second = 0; second < 8; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.say(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
+            world.report(new GenerationEvent.Load(2, Duration.ofMillis(600L * second), 100L << 20, 0, 0));
             assertEquals("ready", state());
         }
         assertFalse(world.written().stream().anyMatch(DatabaseEvent.ProfileChosen.class::isInstance));

@@ -8,6 +8,7 @@ import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,7 +73,7 @@ final class GenerationFiles {
         pgWal.prepare();
         pgWal.writeHistories(spec.generation());
         user.ownTree(pgWal.directory());
-        Prefetch.await(dataFiles);
+        Blocking.await(dataFiles);
         images.inherit(shutdownState.result(), pgdata);
         images.foresee(pgWal, redo, pgdata);
     }

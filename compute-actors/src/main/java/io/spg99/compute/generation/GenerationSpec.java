@@ -16,9 +16,9 @@ import java.util.OptionalInt;
  * @param configured   version of the managed configuration that is part of this history; 0 for none
  * @param profile      its size, fixed for its life
  * @param writer       of a candidate: the running generation whose WAL it follows until it is told to take over
- * @param failures     starts of the database that came to nothing since it was last ready; of a candidate: candidates of this
- *                     writer that did
- * @param wantedSince  when its first client began to wait, if that is known: its place among those that wait for their start
+ * @param failures     the database's failed starts since it was last ready; for a candidate, the failed candidates of
+ *                     this writer
+ * @param wantedSince  when its first client began to wait, if that is known; generations start in this order
  * @param previous     no generation between this number and {@code generation} was started; a lower value than 1 means
  *                     that this is not known, as in a message from an earlier release
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
@@ -42,7 +42,7 @@ public record GenerationSpec(
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
     }
 
-    /** For a generation whose tenant's name is not known. */
+    /** A released constructor, from before {@code tenant} was added. */
     public GenerationSpec(
             String databaseId,
             String databaseName,
@@ -72,7 +72,7 @@ public record GenerationSpec(
                 Optional.empty());
     }
 
-    /** For a generation of which it is not known whether numbers were skipped before it. */
+    /** A released constructor, from before {@code previous} was added. */
     public GenerationSpec(
             String databaseId,
             String databaseName,

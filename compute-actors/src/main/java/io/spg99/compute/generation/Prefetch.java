@@ -1,11 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
 /** A read that mostly waits for storage, and so runs in parallel with the step that will need its result. */
@@ -31,17 +29,6 @@ final class Prefetch<T> {
     /** Blocks. The caller's thread does the read if it has not begun, since all other threads may be waiting, too. */
     T result() throws IOException {
         task.run();
-        return await(task);
-    }
-
-    /** Waits for work that runs in parallel with a step, and reports its failure as that of the step. */
-    static <T> T await(Future<T> work) throws IOException {
-        try {
-            return work.get();
-        } catch (InterruptedException e) {
-            throw new InterruptedIOException("interrupted while writing a generation's files");
-        } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e);
-        }
+        return Blocking.await(task);
     }
 }

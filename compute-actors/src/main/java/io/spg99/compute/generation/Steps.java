@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.StepEnded;
+import java.nio.file.FileSystemException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,6 +93,9 @@ final class Steps {
     }
 
     private static String describe(Throwable failure) {
+        if (failure instanceof FileSystemException) {
+            return failure.toString(); // Its message is often only the file's name.
+        }
         String message = failure.getMessage();
         return message == null ? failure.getClass().getSimpleName() : message;
     }

@@ -10,12 +10,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Work that blocks, for those who must not. */
+/** Runs blocking work on another thread, and waits for such work. */
 public final class Blocking {
 
     private Blocking() {}
 
-    /** Fails with what {@code work} throws, as the cause of a {@link CompletionException}, or if {@code executor} takes no more. */
+    /**
+     * The result fails if {@code executor} rejects the work, or with a {@link CompletionException} whose cause is what
+     * {@code work} throws.
+     */
     public static <T> CompletableFuture<T> run(Executor executor, Callable<T> work) {
         try {
             return CompletableFuture.supplyAsync(() -> call(work), executor);

@@ -54,7 +54,7 @@ public final class Basebackups {
             return Basebackup.NO_SNAPSHOT;
         }
         String newest = names.getLast();
-        int itsGeneration = Integer.parseUnsignedInt(newest.substring(newest.indexOf('-') + 1), 16);
+        int itsGeneration = SnapshotStore.generationOf(newest);
         CompletableFuture<Optional<Basebackup>> earlier = itsGeneration == previous
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : Blocking.run(beside, () -> startObject(timeline, itsGeneration));

@@ -9,6 +9,7 @@ import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayInputStream;
 import java.io.FileNotFoundException;
@@ -39,11 +40,6 @@ public final class RemotePageSource implements PageSource {
     @FunctionalInterface
     private interface Request<T> {
         T send(PageService service) throws IOException;
-    }
-
-    @FunctionalInterface
-    private interface DirectRead<T> {
-        T read() throws IOException;
     }
 
     /** @param beside runs blocking tasks without a queue */
@@ -102,7 +98,7 @@ public final class RemotePageSource implements PageSource {
         return true;
     }
 
-    private <T> T ask(TimelineId timeline, Request<T> request, DirectRead<T> otherwise) throws IOException {
+    private <T> T ask(TimelineId timeline, Request<T> request, IoSupplier<T> otherwise) throws IOException {
         long began = System.nanoTime();
         Optional<PageService> service = pageservers.apply(timeline);
         if (service.isPresent()) {
@@ -114,7 +110,7 @@ public final class RemotePageSource implements PageSource {
                 LOG.debug("reading the bucket instead: timeline={} reason={}", timeline, e.toString());
             }
         }
-        return record(fromBucket, began, otherwise.read());
+        return record(fromBucket, began, otherwise.get());
     }
 
     private static <T> T record(Timer timer, long beganNanos, T answer) {

@@ -2,6 +2,7 @@ package io.spg99.storage.retention;
 
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ final class StartHints {
      */
     static List<String> stale(ObjectStore objects, TimelineId timeline, String newest) throws IOException {
         List<String> stale = new ArrayList<>(before(objects, PageKeys.shutdownStates(timeline), newest));
-        String generation = newest.substring(newest.indexOf('-') + 1);
+        String generation = "%08X".formatted(SnapshotStore.generationOf(newest));
         stale.addAll(before(objects, PageKeys.startObjects(timeline), generation));
         List<String> lists = objects.list(PageKeys.prewarmLists(timeline));
         stale.addAll(lists.subList(0, Math.max(0, lists.size() - 1)));

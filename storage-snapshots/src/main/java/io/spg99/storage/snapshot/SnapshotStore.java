@@ -125,11 +125,20 @@ public final class SnapshotStore {
     }
 
     public static Lsn endOf(String name) {
+        return new Lsn(Long.parseUnsignedLong(partsOf(name).group(1), 16));
+    }
+
+    /** Returns the generation that wrote the WAL at which the named snapshot ends. */
+    public static int generationOf(String name) {
+        return Integer.parseUnsignedInt(partsOf(name).group(2), 16);
+    }
+
+    private static Matcher partsOf(String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
             throw new IllegalArgumentException("not a manifest's name: name=" + name);
         }
-        return new Lsn(Long.parseUnsignedLong(parts.group(1), 16));
+        return parts;
     }
 
     /** @throws CorruptSnapshotException if neither the manifest nor its copy is what was written */
@@ -360,7 +369,7 @@ public final class SnapshotStore {
     public Optional<String> heldBy(String hold, String newestManifest) {
         String name = hold.substring(holds().length());
         int dash = name.indexOf('-');
-        String newestGeneration = newestManifest.substring(newestManifest.indexOf('-') + 1);
+        String newestGeneration = partsOf(newestManifest).group(2);
         return dash > 0 && name.substring(0, dash).compareTo(newestGeneration) >= 0
                 ? Optional.of(name.substring(dash + 1))
                 : Optional.empty();

@@ -9,6 +9,7 @@ import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.pages.PageRequest;
 import io.spg99.storage.pages.PageService;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -39,11 +40,6 @@ public final class CachedPageService implements PageService {
 
     /** The timelines whose layers are about to be pulled. */
     private final Set<TimelineId> pulling = ConcurrentHashMap.newKeySet();
-
-    @FunctionalInterface
-    private interface Work<T> {
-        T run() throws IOException;
-    }
 
     /** @param threads runs blocking tasks without a queue */
     public CachedPageService(PageCache cache, Executor threads, MeterRegistry meters) {
@@ -111,9 +107,9 @@ public final class CachedPageService implements PageService {
         });
     }
 
-    private <T> T count(RequestCounters.Kind kind, Work<T> work) throws IOException {
+    private <T> T count(RequestCounters.Kind kind, IoSupplier<T> work) throws IOException {
         try {
-            T answer = work.run();
+            T answer = work.get();
             counters.count(kind, RequestCounters.Outcome.OK);
             return answer;
         } catch (IOException e) {

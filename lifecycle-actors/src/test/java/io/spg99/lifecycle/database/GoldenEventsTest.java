@@ -14,6 +14,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -80,6 +81,11 @@ class GoldenEventsTest {
         assertEquals(json(value), json(serializer.fromBinary(golden, manifest)));
         JsonNode now = CBOR.readTree(serializer.toBinary(value));
         assertTrue(isWithin(CBOR.readTree(golden), now), "what is written now lacks or changes fields: " + now);
+        // Jackson would also store the result of a public method whose name begins with "is" or "get".
+        List<String> components = Stream.of(value.getClass().getRecordComponents())
+                .map(RecordComponent::getName)
+                .toList();
+        now.fieldNames().forEachRemaining(field -> assertTrue(components.contains(field), field));
     }
 
     /** Records may have got more fields, with defaults for what was written before. */

@@ -22,15 +22,21 @@ import java.util.stream.Stream;
  */
 final class ManagedConfiguration {
 
-    /** Of what {@link #apply(GenerationSpec, Path)} makes hold. */
+    /** The version of the configuration that {@link #apply(GenerationSpec, Path)} establishes. */
     static final int VERSION = 4;
 
-    /** What the owner has and may give to others, and what he may only give. None of it reads the server's files or runs programs there. */
+    /**
+     * The owner role has this role and may grant it. It may only grant those in {@link #TO_GIVE}. None of them can read
+     * the server's files or run programs there.
+     */
     private static final String MONITOR = "pg_monitor";
 
     private static final List<String> TO_GIVE = List.of("pg_read_all_data", "pg_write_all_data");
 
-    /** A superuser's setting that is the owner's: which of his statements are slow enough to be logged. He reads that log through the platform. */
+    /**
+     * The owner role may set the threshold for logging slow statements, which normally needs a superuser. It reads that
+     * log through the platform.
+     */
     private static final String SLOW_STATEMENTS = "log_min_duration_statement";
 
     /** Turns off triggers and foreign keys for a load. It reaches only tables that the owner could alter anyway. */

@@ -13,24 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the catalog's events once for all who follow them on this node, and only while somebody does. Who is far behind reads the
- * catalog by itself until it has caught up.
+ * Reads the events from the catalog once for all followers on this node, and only while there is a follower. A follower
+ * that is far behind reads the catalog itself until it has caught up.
  */
 final class EventFeed {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventFeed.class);
 
-    /** Of one answer, and of one look at the catalog. */
+    /** The most events in one reply, and in one poll of the catalog. */
     static final int AT_ONCE = 100;
 
-    /** Events in memory: more than followers fall behind by, below 1 MB. */
+    /** The number of events kept in memory. It covers the usual lag of a follower, and takes less than 1 MB. */
     private static final int KEPT = 1000;
 
-    /** How often the catalog is looked at. */
+    /** The time between two polls of the catalog. */
     private static final Duration POLL = Duration.ofMillis(250);
 
-    /** Who waits gets an answer after so many looks, even if nothing happens; who has left is forgotten then. */
-    private static final int LOOKS = 40;
+    /** A waiting client gets a reply after this many polls, even without events, so one that has left is released. */
+    private static final int MOST_POLLS = 40;
 
     private final EventRows events;
 
@@ -41,13 +41,13 @@ final class EventFeed {
     private long newest;
     private boolean polling;
 
-    /** Looks since somebody was answered. */
-    private int looks;
+    /** Polls since the last reply to a client. */
+    private int polls;
 
-    /** What those wait for who have had everything. */
+    /** Clients that have received all events wait for this. */
     private CompletableFuture<Void> next = new CompletableFuture<>();
 
-    /** Whether somebody waits for it. */
+    /** Whether a client waits for {@link #next}. */
     private boolean awaited;
 
     EventFeed(EventRows events) {
@@ -59,7 +59,7 @@ final class EventFeed {
         synchronized (this) {
             if (!polling) {
                 polling = true;
-                looks = 0;
+                polls = 0;
                 poll();
             }
             if (last >= floor) {
@@ -87,7 +87,10 @@ final class EventFeed {
         return recent.stream().filter(row -> row.id() > last).limit(AT_ONCE).toList();
     }
 
-    /** Told of the newest event there is when somebody begins to follow: nobody needs to be read what happened while nobody listened. */
+    /**
+     * Takes the number of the newest event when a client begins to follow, so that events from a time without followers
+     * are not read.
+     */
     synchronized void reached(long last) {
         if (!polling && last > newest) {
             recent.clear();
@@ -120,11 +123,11 @@ final class EventFeed {
                     floor = recent.remove().id();
                 }
             }
-            looks++;
-            if (rows.isEmpty() && looks < LOOKS) {
+            polls++;
+            if (rows.isEmpty() && polls < MOST_POLLS) {
                 return true;
             }
-            looks = 0;
+            polls = 0;
             if (!awaited) {
                 polling = false;
                 return false;

@@ -46,7 +46,7 @@ public final class ColdStarts {
             return wished;
         }
 
-        /** A new attempt begins now: what was measured of the one before is forgotten. */
+        /** Begins a new attempt, and discards the phases of the previous one. */
         public void attempt() {
             phases.clear();
             mark = clock.instant();

@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Port: the list of databases as others read it. The journal is the truth; this is its shadow. */
+/** Port: the catalog's list of databases. It is a projection of the journal, which is the source of truth. */
 public interface DatabaseCatalog {
 
-    /** Of a database that is in none. */
+    /** Stores nothing. It is for a database that no catalog lists, such as the system database. */
     DatabaseCatalog NONE = new DatabaseCatalog() {
         @Override
         public CompletionStage<Done> project(DatabaseView view, long sequence) {
@@ -49,10 +49,10 @@ public interface DatabaseCatalog {
         }
     };
 
-    /** Writes what is to be seen of a database, unless something newer is there already. */
+    /** Stores the view of a database, unless the catalog has one with a higher sequence number. */
     CompletionStage<Done> project(DatabaseView view, long sequence);
 
-    /** Tells whoever follows what happens. */
+    /** Publishes a change of state to the followers of the event feed. */
     CompletionStage<Done> announce(DatabaseChange change);
 
     /** Saves that, of the roles in {@code scope}, exactly these may log in to a database beside its owner. */
@@ -63,10 +63,13 @@ public interface DatabaseCatalog {
         return logins(databaseId, LoginScope.ALL, logins);
     }
 
-    /** Keeps what a database's server has logged for its tenant. Nobody waits for it: what cannot be written soon is dropped, and counted. */
+    /**
+     * Stores lines of a database's server log for its tenant. The caller does not wait. Lines that cannot be written
+     * soon are dropped and counted.
+     */
     void logged(String databaseId, List<LogLine> lines);
 
-    /** Adds what a database's statements took to what they took before. */
+    /** Adds these figures to the statistics of a database's statements. */
     CompletionStage<Done> executed(String databaseId, List<StatementFigures> statements);
 
     /** Removes a deleted database; repeating it is harmless. */

@@ -7,7 +7,7 @@ import io.spg99.lifecycle.model.DatabaseView;
 public sealed interface DatabaseReply extends LifecycleMessage {
 
     /**
-     * Done, or seen to.
+     * The request was executed, or its work has begun.
      *
      * @param sequence number of the event that {@code view} was made after
      */
@@ -21,6 +21,6 @@ public sealed interface DatabaseReply extends LifecycleMessage {
     /** There is no such database, or there is none any longer. */
     record NotFound() implements DatabaseReply {}
 
-    /** Not now; the same request may succeed in a moment. */
+    /** The actor cannot answer now. The same request may succeed in a moment. */
     record Unavailable(String message) implements DatabaseReply {}
 }

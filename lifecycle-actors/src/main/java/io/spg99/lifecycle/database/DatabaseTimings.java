@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import java.time.Duration;
 
 /**
- * The durations and counts by which a Database actor lives; see {@code spg99.lifecycle.database} in reference.conf.
+ * The time limits and counts of a Database actor; see {@code spg99.lifecycle.database} in reference.conf.
  *
  * @param bootDeadline     from the promise's request to ready, for one attempt
  * @param prepareTimeout   for the quorum's answer to Prepare, Create and Delete
@@ -56,7 +56,7 @@ public record DatabaseTimings(
                 config.getInt("snapshot-every"));
     }
 
-    /** For the system database: everybody waits for it, however often it has been lost, and nobody else starts it again. */
+    /** Returns the timings of the system database, which restarts without long pauses because every node needs it. */
     DatabaseTimings inHurry() {
         return new DatabaseTimings(
                 bootDeadline,
@@ -78,7 +78,7 @@ public record DatabaseTimings(
         return pause.compareTo(LONGEST_IN_HURRY) < 0 ? pause : LONGEST_IN_HURRY;
     }
 
-    /** Wait after {@code failures} failed attempts in a row, the first being 1. */
+    /** Returns the pause after {@code failures} failed attempts in a row, counted from 1. */
     public Duration backOff(int failures) {
         int doublings = Math.clamp(failures - 1L, 0, 30);
         Duration wait = backOffMin.multipliedBy(1L << doublings);

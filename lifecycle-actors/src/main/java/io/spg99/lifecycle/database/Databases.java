@@ -15,7 +15,7 @@ public interface Databases {
     CompletionStage<DatabaseReply> describe(String databaseId);
 
     /**
-     * What its sessions do; does not wake it.
+     * Lists the statements that the database is running, without waking it.
      *
      * @param cancel id of a statement that is to end
      */

@@ -14,7 +14,7 @@ import java.time.Duration;
  * @param freezeLimit        for everything from the freeze to the switch; Gateways go on by themselves after it
  * @param stopLimit          for the old writer's orderly stop; then it is killed
  * @param switchLimit        from the old writer's end to the candidate being ready
- * @param retryMin           wait after the first freeze, or candidate, that came to nothing; doubles with each further one
+ * @param retryMin           pause after the first failed freeze or candidate; it doubles with each further one
  * @param retryMax           longest such wait
  * @param maxFailures        candidates in a row that failed before a person must look
  * @param cooldown           time after a switch in which nothing moves
@@ -51,7 +51,7 @@ public record HandoffTimings(
                 config.getDuration("cooldown"));
     }
 
-    /** Wait after {@code tries} tries in a row, the first being 1. */
+    /** Returns the pause after {@code tries} attempts in a row, counted from 1. */
     public Duration retry(int tries) {
         int doublings = Math.clamp(tries - 1L, 0, 30);
         Duration wait = retryMin.multipliedBy(1L << doublings);

@@ -6,7 +6,7 @@ import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Port: the histories of the cluster's databases, by database id. A stage fails if the actor cannot be reached in time. */
+/** Port: the histories of the databases, by database id. A stage fails if the actor cannot be reached in time. */
 public interface Histories {
 
     /** Finds a moment, and archives the WAL up to it. It does not wake the database. */

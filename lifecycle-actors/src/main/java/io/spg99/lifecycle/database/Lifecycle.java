@@ -37,8 +37,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The lifecycle of a database: its states, and {@link #TABLE the table} of what leads from one to another. The names are
- * wire format (snapshots) and public (API): do not rename.
+ * The states of a database, and {@link #TABLE the table} of their transitions. The names are stored in snapshots and
+ * shown by the API: do not rename them.
  */
 public enum Lifecycle {
     /** Never created. */
@@ -63,7 +63,7 @@ public enum Lifecycle {
     /** One row: in state {@code from}, {@code event} leads to {@code to}. */
     record Row(Lifecycle from, Class<? extends DatabaseEvent> event, Lifecycle to) {}
 
-    /** What is not here cannot happen. */
+    /** All transitions. No others are allowed. */
     static final List<Row> TABLE = List.of(
             new Row(ABSENT, DatabaseCreated.class, CREATING),
             new Row(ABSENT, DatabaseDeleted.class, DELETED),
@@ -147,7 +147,7 @@ public enum Lifecycle {
                 .map(Row::to);
     }
 
-    /** As users see it. */
+    /** Returns the name that the API shows. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -23,34 +23,33 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a change of profile stands: its states, and {@link #TABLE the table} of what leads from one to another, beside
- * {@link Lifecycle}, which says when it may happen at all: with a writer that is ready. The names are wire format (snapshots)
- * and public (API): do not rename.
+ * The states of a change of profile, and {@link #TABLE the table} of their transitions. They apply only while the
+ * {@link Lifecycle} is ready. The names are stored in snapshots and shown by the API: do not rename them.
  */
 public enum ScaleState {
-    /** The writer has the profile that was chosen, or another attempt is waited for. */
+    /** The writer has the chosen profile, or the next attempt is not due yet. */
     STEADY,
-    /** A candidate follows the writer, which does not notice. */
+    /** A candidate replays the WAL of the writer, which serves as usual. */
     PREPARING,
-    /** Gateways are told to begin nothing. */
+    /** The Gateways are told to hold new transactions back. */
     FREEZING,
-    /** What runs in the Gateways may finish. */
+    /** Running transactions may finish. */
     DRAINING,
-    /** Nobody uses the writer any more; it shuts down. */
+    /** The old writer has no clients any more, and shuts down. */
     STOPPING_OLD,
-    /** The candidate has the promise, or is getting it, and takes over. */
+    /** The candidate gets the Safekeepers' promises, and is promoted. */
     STARTING_NEW,
-    /** The candidate is the writer; Gateways are told. */
+    /** The candidate is the writer, and the Gateways are told to use it. */
     SWITCHING,
-    /** Nothing moves for a while. */
+    /** No further handoff starts for a while. */
     COOLDOWN,
-    /** Several attempts failed for a reason that does not pass by itself. The database serves on. */
+    /** Several attempts have failed for a lasting reason. The old writer keeps serving. */
     FAILED;
 
     /** One row: in state {@code from}, {@code event} leads to {@code to}. */
     record Row(ScaleState from, Class<? extends DatabaseEvent> event, ScaleState to) {}
 
-    /** For the events of a change of profile: what is not here cannot happen. */
+    /** The transitions that the events of a handoff cause. No others are allowed. */
     static final List<Row> TABLE = List.of(
             new Row(STEADY, HandoffStarted.class, PREPARING),
             new Row(PREPARING, FreezeStarted.class, FREEZING),
@@ -70,11 +69,11 @@ public enum ScaleState {
             new Row(SWITCHING, HandoffCompleted.class, COOLDOWN),
             new Row(COOLDOWN, CooldownEnded.class, STEADY));
 
-    /** Events with which the writer goes, or comes in another way: whatever was under way is over. */
+    /** Events that end the writer or start one without a handoff. They end any handoff in progress. */
     private static final Set<Class<? extends DatabaseEvent>> ENDS =
             Set.of(GenerationStarting.class, GenerationEnded.class, StoppingStarted.class, DeletionStarted.class);
 
-    /** Events that somebody has had another look. */
+    /** Events that record a new choice of size. */
     private static final Set<Class<? extends DatabaseEvent>> CHOICES = Set.of(ProfileChosen.class, SizeChanged.class);
 
     /** Empty if {@code event} cannot happen in this state. */
@@ -91,17 +90,17 @@ public enum ScaleState {
                 .map(Row::to);
     }
 
-    /** The old writer is, or may be, no longer one; there is no way back to it. */
+    /** Returns true if the old writer may have stopped, so that the handoff cannot return to it. */
     public boolean pastTheWriter() {
         return this == STOPPING_OLD || this == STARTING_NEW || this == SWITCHING;
     }
 
-    /** A candidate exists beside the writer. */
+    /** Returns true if a candidate exists beside the writer. */
     public boolean hasCandidate() {
         return this == PREPARING || this == FREEZING || this == DRAINING || pastTheWriter();
     }
 
-    /** No transaction begins. */
+    /** Returns true if the Gateways hold new transactions back. */
     public boolean frozen() {
         return this == FREEZING || this == DRAINING || pastTheWriter();
     }

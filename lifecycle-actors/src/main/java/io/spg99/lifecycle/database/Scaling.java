@@ -4,7 +4,7 @@ import io.spg99.lifecycle.model.Profile;
 import java.util.Optional;
 
 /**
- * What a database knows of its size.
+ * The stored state of a database's profiles and handoffs.
  *
  * @param running   profile of the writer, or of the last one; empty before the first, which has the database's size
  * @param chosen    profile of the next writer; empty for the database's size

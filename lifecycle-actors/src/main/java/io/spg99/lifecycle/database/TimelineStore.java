@@ -9,8 +9,8 @@ import org.apache.pekko.Done;
 public interface TimelineStore {
 
     /**
-     * Makes the beginning of a new timeline, with a system identifier of its own. Repeating it gives another beginning:
-     * the caller writes down the one it uses.
+     * Makes the base of a new timeline, with a system identifier of its own. Each call returns another base, so the
+     * caller must persist the one that it uses.
      */
     CompletionStage<Base> make(TimelineId timeline);
 

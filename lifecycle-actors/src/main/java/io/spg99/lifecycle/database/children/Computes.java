@@ -142,7 +142,7 @@ public final class Computes {
                 spawn(database, generation, OptionalInt.of(database.generation()), failures, Optional.empty()));
     }
 
-    /** Takes over the candidate that the previous incarnation of the actor left behind. Returns false if there is none. */
+    /** Takes over the candidate that the actor's previous incarnation left behind. Returns false if there is none. */
     public boolean adoptCandidate(int generation) {
         candidate = actor.services()
                 .relocation()

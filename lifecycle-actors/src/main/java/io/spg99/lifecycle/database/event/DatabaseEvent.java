@@ -74,8 +74,8 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     /**
      * The writer is configured and two Safekeepers follow it.
      *
-     * @param configured version of the managed configuration that is now part of the timeline; 0 in what older versions wrote
-     * @param lastUsed   when somebody last wanted it; empty if nobody did, and in what older versions wrote
+     * @param configured version of the managed configuration in the timeline; 0 in events of older releases
+     * @param lastUsed   when a client last wanted the writer; empty if none did, and in events of older releases
      */
     record GenerationReady(
             int generation,
@@ -85,10 +85,10 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
             Instant at)
             implements DatabaseEvent {}
 
-    /** An attempt to start failed; nothing of it is left. */
+    /** An attempt to start has failed, and its generation has ended. */
     record GenerationFailed(int generation, String reason, Instant at) implements DatabaseEvent {}
 
-    /** The last of too many attempts failed: somebody must look at {@code reason}. */
+    /** Too many attempts to start have failed in a row. {@code reason} is that of the last one. */
     record WakeFailed(String reason, Instant at) implements DatabaseEvent {}
 
     record StoppingStarted(int generation, StopCause cause, Instant at) implements DatabaseEvent {}
@@ -124,7 +124,7 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
      */
     record ProfileChosen(Profile profile, String reason, Instant at) implements DatabaseEvent {}
 
-    /** The database's own size; chosen with it. */
+    /** The configured size has changed. It also becomes the chosen profile. */
     record SizeChanged(Profile size, Instant at) implements DatabaseEvent {}
 
     /** A candidate is started; {@code generation} is larger than any before. */
@@ -134,19 +134,19 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
 
     record DrainStarted(Instant at) implements DatabaseEvent {}
 
-    /** Not now: everything goes on, the candidate too, and it is tried again. */
+    /** The handoff is tried again later. The writer serves, and the candidate keeps running. */
     record HandoffPostponed(String reason, Instant at) implements DatabaseEvent {}
 
-    /** The candidate is gone, the writer serves on. */
+    /** The candidate has ended, and the writer keeps serving. */
     record HandoffAbandoned(String reason, Instant at) implements DatabaseEvent {}
 
-    /** The same, and it is not tried again before somebody asks for it. */
+    /** Like {@link HandoffAbandoned}, but no further attempt is made until a profile is chosen again. */
     record HandoffFailed(String reason, Instant at) implements DatabaseEvent {}
 
-    /** Nothing runs in the Gateways: the old writer is told to stop. */
+    /** The Gateways have drained, and the old writer is told to stop. */
     record WriterStopping(Instant at) implements DatabaseEvent {}
 
-    /** The old writer has ended, or must have: the promise for the candidate is asked for. */
+    /** The old writer has ended or was killed. The Safekeepers are asked for their promises to the candidate. */
     record CandidateStarting(Instant at) implements DatabaseEvent {}
 
     /**
@@ -201,6 +201,6 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
 
     record DeletionStarted(Instant at) implements DatabaseEvent {}
 
-    /** Nothing of the database is left but this. */
+    /** All data of the database was removed. */
     record DatabaseDeleted(Instant at) implements DatabaseEvent {}
 }

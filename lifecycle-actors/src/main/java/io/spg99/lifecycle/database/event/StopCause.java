@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database.event;
 
 /** Why a writer is stopped. */
 public enum StopCause {
-    /** Nobody used the database for its idle timeout. */
+    /** No client has used the database for its idle timeout. */
     IDLE,
     /** By request. */
     REQUESTED,

@@ -7,14 +7,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What became of a question: its answer, or why there is none. */
+/** The result of a request: its answer, or the reason why there is none. */
 public sealed interface Outcome<T> {
 
     record Ok<T>(T value) implements Outcome<T> {}
 
     record Failed<T>(String reason) implements Outcome<T> {}
 
-    /** Of an outcome that is not the hoped-for one. */
+    /** Describes a failure, or an answer that the caller did not expect. */
     static String why(Outcome<?> outcome) {
         return switch (outcome) {
             case Outcome.Ok<?> ok ->
@@ -25,7 +25,7 @@ public sealed interface Outcome<T> {
         };
     }
 
-    /** A port that throws has failed like one that says so. */
+    /** Calls a port, and turns an exception that it throws into a failed stage. */
     static <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> port) {
         try {
             return port.get();
@@ -34,7 +34,7 @@ public sealed interface Outcome<T> {
         }
     }
 
-    /** From the two arguments of a completion, one of which is null. */
+    /** Converts the two arguments of a completion callback, one of which is null. */
     static <T> Outcome<T> of(@Nullable T value, @Nullable Throwable failure) {
         if (value != null) {
             return new Ok<>(value);

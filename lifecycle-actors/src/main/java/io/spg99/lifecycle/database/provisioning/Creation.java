@@ -31,8 +31,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Creates a database: first its base image or, for a branch, its seal, and then its timeline on the Safekeepers. Each step is persisted, so an actor
- * that recovers continues with the rest.
+ * Creates a database: first its base image or, for a branch, its seal, and then its timeline on the Safekeepers. Each
+ * step is persisted, so an actor that recovers continues with the rest.
  */
 public final class Creation {
 

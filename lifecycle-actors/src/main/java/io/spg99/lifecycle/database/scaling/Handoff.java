@@ -383,7 +383,7 @@ public final class Handoff {
         };
     }
 
-    /** @param drained false if sessions still use the writer; a clean shutdown ends them before it saves the sequences */
+    /** @param drained false if sessions still use the writer; a clean shutdown ends them before it saves sequences */
     private Step stopWriter(ScaleState state, boolean drained) {
         actor.timers().cancel(HandoffTimer.DRAIN);
         phase("drain");

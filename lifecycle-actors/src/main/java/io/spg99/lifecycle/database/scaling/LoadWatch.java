@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** What one writer has used: samples made of the growing sums that it reports. Bounded by the length of what is looked at. */
+/** Turns the cumulative load reports of one writer into samples. It keeps only those that the autoscaler reads. */
 final class LoadWatch {
 
     private record Reported(GenerationEvent.Load load, Instant at) {}
@@ -35,7 +35,7 @@ final class LoadWatch {
     }
 
     /**
-     * A writer that nobody uses reports seldom: its report stands for each second since the last one.
+     * An unused writer reports seldom, so its report gives one sample for each second since the previous report.
      *
      * @return the sample that this makes; none is made of the first that a generation reports
      */

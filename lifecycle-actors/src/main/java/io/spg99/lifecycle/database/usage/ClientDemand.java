@@ -32,10 +32,13 @@ public final class ClientDemand {
     /** A writer was wanted at a time when none could be started. */
     private boolean wakeDeferred;
 
-    /** A writer was lost, and its clients are entitled to another. */
+    /** This actor has lost a writer. Its clients get another one even if the plan is used up. */
     private boolean interrupted;
 
-    /** The generation that was serving when the previous actor was lost. Its clients are not known yet. */
+    /**
+     * The generation that was serving when the previous actor was lost. Unlike with {@link #interrupted}, the pools
+     * know none of its clients, so the wake waits until a Gateway reports busy ones, and the plan applies to it.
+     */
     private OptionalInt lostWithActor = OptionalInt.empty();
 
     public ClientDemand(

@@ -16,20 +16,20 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Makes measurements and usage of what a database's writer and Gateways say anyway. The writer is asked for more only when somebody
- * has used it since it was asked last. Belongs to one actor.
+ * Derives metrics and usage from the regular reports of a database's writer and Gateways. It asks the writer for more
+ * figures only if a client has used it since the last time. It belongs to one actor.
  */
 public final class DatabaseMeter {
 
-    /** A writer that is used says so often what it uses, from the moment on in which it serves. */
+    /** A serving writer that is in use reports its load at this interval. */
     private static final Duration LOAD_INTERVAL = Duration.ofSeconds(1);
 
-    /** No writer is silent for longer: its machine has slept. */
+    /** A longer gap between two reports means that the machine was suspended. */
     private static final Duration LONGEST_SILENCE = Duration.ofMinutes(1);
 
     private record Reported(GenerationEvent.Load load, Instant at) {}
 
-    /** A Gateway that has said nothing for so long is gone. It says how many it has every 5 seconds. */
+    /** A Gateway that is silent for this long counts as gone. It reports its connections every 5 seconds. */
     private static final Duration GONE_AFTER = Duration.ofSeconds(20);
 
     private record Connected(int connections, Instant said) {}
@@ -37,7 +37,7 @@ public final class DatabaseMeter {
     private final String databaseId;
     private final Meter book;
     private Optional<Reported> last = Optional.empty();
-    /** The counts of any generation, newest first heard: most go on where the last one's ended. */
+    /** The last counters that any generation reported. Most of them continue across generations. */
     private Optional<GenerationEvent.Figures> figures = Optional.empty();
     /** Connections of clients, by Gateway. */
     private final Map<String, Connected> connected = new HashMap<>();
@@ -103,7 +103,7 @@ public final class DatabaseMeter {
         return due;
     }
 
-    /** The writer is to stop: it was awake since its last report too. */
+    /** Records the time since the last report of a writer that is about to stop. */
     public void ends(int generation, Profile profile, Optional<Long> stored, Instant now) {
         last.map(Reported::load)
                 .filter(load -> load.generation() == generation)
@@ -115,7 +115,7 @@ public final class DatabaseMeter {
         figures = Optional.empty();
     }
 
-    /** Every step has its part of what one report tells of several. */
+    /** Spreads a report that covers several steps of the metrics over those steps. */
     private void spread(Sample sample, Instant from, Instant to, double cpus) {
         Instant at = from;
         while (at.isBefore(to)) {
@@ -143,7 +143,7 @@ public final class DatabaseMeter {
                     .with(
                             Figure.WAL_BYTES,
                             Math.max(0, now.walEnd().value() - before.walEnd().value()))
-                    // These begin anew with each server.
+                    // These counters start at zero in each server.
                     .with(Figure.READ_THROUGH_HITS, now.cacheHits() - (same ? before.cacheHits() : 0))
                     .with(Figure.READ_THROUGH_MISSES, now.cacheMisses() - (same ? before.cacheMisses() : 0))
                     .with(
@@ -162,7 +162,7 @@ public final class DatabaseMeter {
                         .orElse(known));
     }
 
-    /** A count that is smaller than before has begun anew: after a handoff or a crash. */
+    /** A counter that is smaller than before was reset by a handoff or a crash. */
     private static long growth(
             GenerationEvent.Figures before,
             GenerationEvent.Figures now,
@@ -172,7 +172,7 @@ public final class DatabaseMeter {
         return other >= one ? other - one : other;
     }
 
-    /** @return whether somebody uses a writer that has not said for some time what it uses */
+    /** Returns true if a client uses a writer that has not reported its load for some time. */
     boolean lease(LeaseCommand command, Instant now) {
         boolean used = isUse(command);
         usedSince |= used;

@@ -63,7 +63,7 @@ export class Origin {
   /** @param {Database} branch */
   branchActions(branch) {
     const reset = () => this.withParent(branch, () => askToReset(branch, () => this.host.load()));
-    return may('can_delete') && !this.isParentDeleted
+    return may('can_delete') && may('can_create_db') && !this.isParentDeleted
       ? html`<button class="quiet" ?disabled=${branch.restoring} @click=${reset}>${t('reset_from_parent')}</button>`
       : nothing;
   }

@@ -86,13 +86,10 @@ final class HistoryRoutes {
                 ? sources.named(found.tenant(), from)
                 : sources.parentOf(found.tenant(), target);
         return source.thenCompose(row -> {
-            String id = row.spec().databaseId();
-            // Otherwise a key that may not read data could copy any database into a branch whose password it knows.
-            if (!id.equals(target.id()) && !target.history().parentId().equals(Optional.of(id))) {
-                KeyRights.require(
-                        key,
-                        Permission.CAN_CREATE_DB,
-                        "a reset from another database than the parent gives access to its data");
+            // Otherwise a key that may not read data could copy it into a branch whose password it knows. That holds
+            // for the parent too, because the branch may be older or anonymised.
+            if (!row.spec().databaseId().equals(target.id())) {
+                KeyRights.require(key, Permission.CAN_CREATE_DB, "a reset gives access to the data of its source");
             }
             return replace(found, row, from.moment(), FromField.AT, from.keepPasswords());
         });

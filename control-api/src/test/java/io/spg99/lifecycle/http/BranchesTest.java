@@ -261,12 +261,24 @@ class BranchesTest {
         assertEquals(rotated.body(), API.get(dbs + "/preview/credentials").body());
         assertRefused(409, "not a branch", API.post(dbs + "/app/credentials/rotate", ""));
         TestApi other = keyWith("'can_scale','can_delete'");
-        expect(201, send("POST", dbs, "{'name':'payroll'}"));
-        expect(202, other.post(dbs + "/preview/restore", "{\"from\":{\"database\":\"app\"}}"));
-        assertRefused(
-                403, "can_create_db", other.post(dbs + "/preview/restore", "{\"from\":{\"database\":\"payroll\"}}"));
         expect(403, other.get(dbs + "/preview/credentials"));
         expect(403, other.post(dbs + "/preview/credentials/rotate", ""));
+    }
+
+    @Test
+    void aResetNeedsThePermissionThatGivesAccessToTheDataOfItsSource() {
+        String preview = branch("preview", "{'database':'app'}").text("id");
+        expect(201, send("POST", dbs, "{'name':'payroll'}"));
+        String path = dbs + "/preview/restore";
+        TestApi key = keyWith("'can_scale','can_delete'");
+
+        for (String from : List.of("{}", "{\"database\":\"app\"}", "{\"database\":\"payroll\"}")) {
+            assertRefused(403, "can_create_db", key.post(path, "{\"from\":" + from + "}"));
+        }
+
+        assertFalse(DATABASES.restored.containsKey(preview));
+        expect(202, key.post(path, "{\"from\":{\"database\":\"preview\"}}"));
+        expect(202, keyWith("'can_create_db','can_delete'").post(path, "{\"from\":{}}"));
     }
 
     @Test

@@ -1,6 +1,6 @@
 /*
- * Tells the WAL what a transaction has dropped, truncated, or changed in bulk, so that a database's history can list
- * that commit with names. The WAL's own records have only the numbers of files.
+ * Tells the WAL what a transaction has dropped, truncated, altered or changed in bulk, so that a database's history can
+ * list that commit with names. The WAL's own records have only the numbers of files.
  *
  * Just before such a transaction commits or prepares, the library writes one transactional logical message. Redo
  * ignores it. NotableMessage.java describes and reads it. It holds names and counts, but no SQL text and no values.
@@ -36,12 +36,15 @@ static const struct
     [DROP_MATERIALIZED_VIEW] = {"drop", "materialized view"},
     [DROP_SEQUENCE] = {"drop", "sequence"},
     [TRUNCATE] = {"truncate", "table"},
+    [ALTER_COLUMN] = {"alter", "column"},
+    [ALTER_TABLE] = {"alter", "table"},
     [DELETE] = {"delete", "table"},
     [UPDATE] = {"update", "table"},
 };
 
 static object_access_hook_type next_object_access;
 static ExecutorEnd_hook_type next_executor_end;
+static ProcessUtility_hook_type next_utility;
 
 static bool
 precedes(Change one, Change other)
@@ -190,9 +193,26 @@ notable_executor_end(QueryDesc *execution)
     next_executor_end(execution);
 }
 
+static void
+notable_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
+                ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
+                QueryCompletion *completion)
+{
+    const AlterTableStmt *statement = (const AlterTableStmt *) planned->utilityStmt;
+    Alteration *alteration = planned->utilityStmt->type == T_AlterTableStmt ? alterations_begin(statement) : NULL;
+
+    /* With a read-only tree, PostgreSQL works on a copy, so the commands are unchanged afterwards. */
+    next_utility(planned, text, read_only_tree || alteration != NULL, context, parameters, environment, destination,
+                 completion);
+    if (alteration != NULL)
+        alterations_end(statement, alteration);
+}
+
 void
 _PG_init(void)
 {
+    next_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+    ProcessUtility_hook = notable_utility;
     next_object_access = object_access_hook;
     object_access_hook = notable_object_access;
     next_executor_end = ExecutorEnd_hook != NULL ? ExecutorEnd_hook : standard_ExecutorEnd;

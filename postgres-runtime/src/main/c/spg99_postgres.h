@@ -307,7 +307,9 @@ ENUM_TYPE(ObjectType);
 ENUM_TYPE(AlterTableType);
 #define AT_AddColumn 0
 #define AT_SetCompression 13
+#define AT_AlterColumnType 25
 #define AT_ChangeOwner 27
+#define AT_SetUnLogged 31
 #define AT_EnableTrigAll 42
 #define AT_DisableTrigAll 43
 #define AT_EnableTrigUser 44
@@ -570,6 +572,8 @@ typedef struct
     char *colname;
     char skipped[8];
     char *compression;
+    char skipped2[16];
+    Node *raw_default;
     MORE_FIELDS
 } ColumnDef;
 
@@ -1100,12 +1104,23 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define RELKIND_RELATION 114          /* 'r' */
 #define RELKIND_PARTITIONED_TABLE 112 /* 'p' */
 #define RELKIND_MATVIEW 109           /* 'm' */
+#define RELKIND_COMPOSITE_TYPE 99     /* 'c' */
 #define RELPERSISTENCE_TEMP 116       /* 't' */
 #define ExtensionRelationId 3079
 #define NamespaceRelationId 2615
 #define ProcedureRelationId 1255
 #define Anum_pg_proc_proconfig 29
 #define TypeRelationId 1247
+#define INT8OID 20
+#define INT2OID 21
+#define INT4OID 23
+#define TEXTOID 25
+#define VARCHAROID 1043
+#define NUMERICOID 1700
+
+/*** catalog/pg_largeobject_metadata.h ***/
+
+#define LargeObjectMetadataRelationId 2995
 
 /*** access/genam.h, access/htup_details.h, access/relation.h, access/table.h, catalog/indexing.h, utils/rel.h ***/
 
@@ -1223,6 +1238,13 @@ extern Oid LookupCreationNamespace(const char *name);
 extern bool sequenceIsOwned(Oid sequence, char dependency, Oid *table, int32_t *column);
 extern List *get_partition_ancestors(Oid partition);
 
+#define RVR_MISSING_OK 1
+
+typedef void (*RangeVarGetRelidCallback)(const RangeVar *relation, Oid found, Oid found_before, void *argument);
+
+extern Oid RangeVarGetRelidExtended(const RangeVar *relation, LOCKMODE mode, uint32_t flags,
+                                    RangeVarGetRelidCallback callback, void *argument);
+
 /*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
 
 #define AUTHOID 11
@@ -1248,6 +1270,8 @@ extern char *get_func_name(Oid function);
 extern char get_rel_relkind(Oid relation);
 extern char *get_namespace_name(Oid schema);
 extern char *get_attname(Oid relation, int16_t column, bool missing_ok);
+extern int16_t get_attnum(Oid relation, const char *name);
+extern void get_atttypetypmodcoll(Oid relation, int16_t column, Oid *type, int32_t *modifier, Oid *collation);
 extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
 extern bool has_privs_of_role(Oid member, Oid role);
 extern Oid get_role_oid(const char *name, bool missing_ok);

@@ -18,6 +18,8 @@ typedef enum
     DROP_MATERIALIZED_VIEW,
     DROP_SEQUENCE,
     TRUNCATE,
+    ALTER_COLUMN, /* its type has changed */
+    ALTER_TABLE,  /* it has become unlogged */
     DELETE,
     UPDATE
 } Kind;
@@ -26,7 +28,7 @@ typedef struct
 {
     Kind kind;
     const char *name;
-    int64_t rows; /* 0 for a drop or a truncation */
+    int64_t rows; /* 0 unless rows were deleted or updated */
 } Change;
 
 /* The first changes of a transaction, ordered by kind and then by rows, and the number of the others. */
@@ -55,10 +57,17 @@ length_of(const List *list)
 extern void add_change(Changes *changes, Change change);
 extern bool look_up_relation(Oid relation, RelationFacts *facts);
 
-/* objects.c: drops and truncations */
+/* objects.c: drops, truncations and alterations */
 extern void objects_note(ObjectAccessType access, Oid catalog, Oid object, int column, void *argument);
+extern void objects_note_altered(Oid table, int column);
 extern void objects_forget(SubTransactionId from);
 extern void objects_report(Changes *changes);
+
+/* alterations.c: ALTER TABLE. alterations_begin returns NULL if the statement can lose nothing. */
+typedef struct Alteration Alteration;
+
+extern Alteration *alterations_begin(const AlterTableStmt *statement);
+extern void alterations_end(const AlterTableStmt *statement, const Alteration *alteration);
 
 /* rows.c: deletes and updates */
 extern void rows_note(const QueryDesc *execution);

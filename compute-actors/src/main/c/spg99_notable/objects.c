@@ -1,4 +1,4 @@
-/* Notes the objects that a transaction drops or truncates. Their names must be read before they are gone. */
+/* Notes the objects that a transaction drops, truncates or alters. Their names must be read before they are gone. */
 #include "notable.h"
 
 /*
@@ -52,6 +52,18 @@ add_note(Note note, const char *name)
     notes[note_count++] = note;
 }
 
+/* Returns the name of a relation's column, or that of the relation for column 0. */
+static const char *
+name_of(RelationFacts facts, Oid relation, int column)
+{
+    const char *name;
+
+    if (column == 0)
+        return facts.name;
+    name = get_attname(relation, (int16_t) column, true);
+    return name == NULL ? NULL : psprintf("%s.%s", facts.name, quote_identifier(name));
+}
+
 static void
 note_relation(ObjectAccessType access, Oid relation, int column)
 {
@@ -68,6 +80,9 @@ note_relation(ObjectAccessType access, Oid relation, int column)
         note.kind = access == OAT_TRUNCATE ? TRUNCATE : column == 0 ? DROP_TABLE : DROP_COLUMN;
         note.whole = ancestors == NULL ? 0 : ancestors->elements[0].oid_value;
     }
+    /* Each column of that type loses the attribute's values. */
+    else if (facts.kind == RELKIND_COMPOSITE_TYPE && column != 0)
+        note.kind = DROP_COLUMN;
     else if (facts.kind == RELKIND_MATVIEW && access == OAT_DROP)
         note.kind = DROP_MATERIALIZED_VIEW;
     else if (facts.kind == RELKIND_SEQUENCE && access == OAT_DROP)
@@ -78,13 +93,17 @@ note_relation(ObjectAccessType access, Oid relation, int column)
     }
     else
         return;
-    if (column != 0)
-    {
-        const char *name = get_attname(relation, (int16_t) column, true);
+    add_note(note, name_of(facts, relation, column));
+}
 
-        facts.name = name == NULL ? NULL : psprintf("%s.%s", facts.name, quote_identifier(name));
-    }
-    add_note(note, facts.name);
+void
+objects_note_altered(Oid table, int column)
+{
+    Note note = {.kind = column == 0 ? ALTER_TABLE : ALTER_COLUMN, .object = table, .column = column};
+    RelationFacts facts;
+
+    if (look_up_relation(table, &facts) && (facts.kind == RELKIND_RELATION || facts.kind == RELKIND_PARTITIONED_TABLE))
+        add_note(note, name_of(facts, table, column));
 }
 
 static const char *

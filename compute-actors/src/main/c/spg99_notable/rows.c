@@ -125,6 +125,13 @@ by_table(const void *one, const void *other)
     return (first > second) - (first < second);
 }
 
+/* pg_largeobject_metadata has one row for each large object, and those are the user's data. */
+static bool
+has_user_data(Oid table)
+{
+    return table >= FirstNormalObjectId || table == LargeObjectMetadataRelationId;
+}
+
 /* Fills "all" with the counts of the user's tables, those of a partition under its root, and returns their number. */
 static int
 collect(const PgStat_TableXactStatus *first, Counts *all)
@@ -137,7 +144,7 @@ collect(const PgStat_TableXactStatus *first, Counts *all)
         RelationFacts facts;
         List *ancestors;
 
-        if (table < FirstNormalObjectId || !look_up_relation(table, &facts) || facts.kind != RELKIND_RELATION)
+        if (!has_user_data(table) || !look_up_relation(table, &facts) || facts.kind != RELKIND_RELATION)
             continue;
         ancestors = facts.is_partition ? get_partition_ancestors(table) : NULL;
         all[count++] = (Counts) {ancestors == NULL ? table : ancestors->elements[ancestors->length - 1].oid_value,
@@ -174,7 +181,7 @@ rows_report(Changes *changes)
     Counts *all;
 
     for (const PgStat_TableXactStatus *each = first; each != NULL; each = each->next, count++)
-        if (each->parent->id >= FirstNormalObjectId)
+        if (has_user_data(each->parent->id))
             rows += each->tuples_updated + each->tuples_deleted;
     /* An ordinary transaction returns here, and has read no catalog. */
     if (rows < (mark_count == 0 ? MANY_ROWS : 1))

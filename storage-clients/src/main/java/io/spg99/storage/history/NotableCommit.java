@@ -46,7 +46,8 @@ public record NotableCommit(Instant at, Lsn before, String role, List<Change> ch
     }
 
     /**
-     * @param kind {@code drop}, {@code truncate}, {@code delete} or {@code update}
+     * @param kind {@code drop}, {@code truncate}, {@code alter}, {@code delete} or {@code update}; to alter a column
+     *     is to change its type, and to alter a table is to make it unlogged
      * @param objectType such as {@code table}, {@code column} or {@code schema}
      * @param name with its schema, as in {@code public.sale}
      * @param rows of a delete or an update

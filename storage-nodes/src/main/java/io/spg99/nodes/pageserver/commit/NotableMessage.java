@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  *
  * <pre>
  * fields, each followed by NUL: version "1", role, number of omitted changes,
- * then for each change: kind, object type, name, rows (empty for a drop or a truncation)
+ * then for each change: kind, object type, name, rows (empty except for a delete or an update)
  * </pre>
  */
 final class NotableMessage {
@@ -29,7 +29,7 @@ final class NotableMessage {
     static final int MOST_CHANGES = 20;
 
     /** The kinds of change, the one that loses most first. */
-    static final List<String> KINDS = List.of("drop", "truncate", "delete", "update");
+    static final List<String> KINDS = List.of("drop", "truncate", "alter", "delete", "update");
 
     private static final Set<String> OBJECT_TYPES =
             Set.of("table", "materialized view", "column", "schema", "sequence", "extension");

@@ -193,6 +193,18 @@ class NotableLibraryTest {
             CREATE TEMP TABLE x AS TABLE t / DELETE FROM x / TRUNCATE x / ALTER TABLE x DROP v / DROP TABLE x =>
             VACUUM FULL t / CLUSTER t USING t_pkey / ALTER TABLE t ALTER id TYPE bigint / \
             REINDEX TABLE CONCURRENTLY t =>
+            CREATE TABLE c AS SELECT 9.49 amount, now() seen / ALTER TABLE c ALTER amount TYPE int / \
+            ALTER TABLE c ALTER seen TYPE timestamptz(0), ADD more int / ALTER TABLE p ALTER v TYPE real \
+            => alter column s.c.amount / alter column s.c.seen / alter column s.p.v
+            ALTER TABLE t ALTER v TYPE text USING left(v, 1) => alter column s.t.v
+            ALTER TABLE few ALTER id TYPE numeric / ALTER TABLE few ALTER id TYPE varchar(9) / \
+            ALTER TABLE few ALTER id SET DEFAULT '' / ALTER TABLE IF EXISTS nope ALTER id TYPE real =>
+            BEGIN; SAVEPOINT a; ALTER TABLE few ALTER id TYPE real; ROLLBACK TO a; COMMIT =>
+            ALTER TABLE few SET UNLOGGED / ALTER TABLE few SET LOGGED => alter table s.few
+            CREATE TYPE pair AS (a int, b int); CREATE TABLE c (v pair) / ALTER TYPE pair DROP ATTRIBUTE b \
+            => drop column s.pair.b
+            SELECT lo_create(0) FROM p / SELECT lo_unlink(oid) FROM pg_largeobject_metadata \
+            => delete table pg_catalog.pg_largeobject_metadata 120
             CREATE MATERIALIZED VIEW m AS SELECT id, random() FROM t; CREATE UNIQUE INDEX i ON m (id) / \
             REFRESH MATERIALIZED VIEW m / REFRESH MATERIALIZED VIEW CONCURRENTLY m / DROP INDEX i =>
             SELECT pg_logical_emit_message(true, 'spg99_notable', 'forged') =>

@@ -56,6 +56,23 @@ test('what is shown is read as the same moment, and no text makes the parser fai
   }
 });
 
+// MomentTest has these forms too, because the command line must read them as the same moment.
+test('a time is shown with its zone', () => {
+  const time = Date.parse('2026-12-26T14:05:00Z');
+  for (const [zone, text] of [
+    ['UTC', '2026-12-26 14:05:00 UTC'],
+    ['Asia/Kolkata', '2026-12-26 19:35:00 UTC+05:30'],
+    ['America/Los_Angeles', '2026-12-26 06:05:00 UTC-8'],
+    ['Australia/Brisbane', '2026-12-27 00:05:00 UTC+10'],
+  ]) {
+    process.env.TZ = zone;
+    const shown = localText(time);
+    process.env.TZ = 'Europe/Berlin';
+    assert.equal(shown, text);
+    assert.equal(parseMoment(shown, now).time, time);
+  }
+});
+
 test('an expiry is in the future, or never', () => {
   assert.equal(parseExpiry(' ', now), null);
   assert.equal(parseExpiry('7d', now).time, now + 7 * DAY);
@@ -91,7 +108,7 @@ test('the time line loses no mark, and stays inside the window', () => {
     const { times } = ticks(range, 6);
     assert.ok(times.length <= 7 && times.every(isInside), JSON.stringify(range));
   }
-  assert.deepEqual(ticks({ from: now - DAY, to: now }, 3).times.map(localText), ['2026-12-26 00:00:00', '2026-12-26 12:00:00']);
+  assert.deepEqual(ticks({ from: now - DAY, to: now }, 3).times.map(localText), ['2026-12-26 00:00:00 UTC+1', '2026-12-26 12:00:00 UTC+1']);
 });
 
 test('a refresh keeps the older commits only if none is missing in between', () => {

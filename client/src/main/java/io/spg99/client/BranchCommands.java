@@ -49,6 +49,7 @@ final class BranchCommands {
         call.caller()
                 .say("Created %s from %s as of %s. 'spg99 dsn %s' prints its connection string."
                         .formatted(name, parent, moment.resolved(branch.get("branched_at")), name));
+        BroughtBack.sentences(branch).forEach(call.caller()::say);
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;
         // A table that does not go to a terminal usually goes to a job's log, where no password belongs.

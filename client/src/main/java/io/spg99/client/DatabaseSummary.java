@@ -47,7 +47,7 @@ final class DatabaseSummary {
         Json summary = summary(database);
         Json details = Json.object();
         database.fields().forEach((field, value) -> {
-            if (!summary.has(field)) {
+            if (!summary.has(field) && !field.equals(BroughtBack.FIELD)) {
                 details.with(field, value);
             }
         });

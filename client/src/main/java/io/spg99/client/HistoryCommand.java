@@ -40,7 +40,7 @@ final class HistoryCommand {
             printCommits(output, history.get("notable_commits").items());
             printTree(output, tree);
         } else {
-            List.of("parent", "archive_lag_seconds", "storage_bytes", "history_bytes")
+            List.of("parent", "archive_lag_seconds", "storage_bytes", "live_bytes", "history_bytes")
                     .forEach(field -> history.with(field, database.get(field)));
             output.one(history.with("branches", Json.list(tree.branches())));
         }
@@ -50,16 +50,14 @@ final class HistoryCommand {
 
     /** The window's ends keep their fractions of a second, so that both are inside it when they are pasted. */
     private static Json overview(Json history, Json database) {
-        Json stored = database.get("storage_bytes");
-        Json past = database.get("history_bytes");
         return Json.object()
                 .with("earliest", end(history, "earliest"))
                 .with("latest", end(history, "latest"))
                 .with("last_commit_at", history.get("last_commit_at"))
                 .with(HistoryRetention.FIELD, history.get(HistoryRetention.FIELD))
                 .with("archive_lag_seconds", database.get("archive_lag_seconds"))
-                .with("live_bytes", stored.isNull() ? stored : Json.of(Math.max(0, stored.number() - past.number())))
-                .with("history_bytes", past)
+                .with("live_bytes", database.get("live_bytes"))
+                .with("history_bytes", database.get("history_bytes"))
                 .with("parent", database.get("parent"))
                 .with("branched_at", database.get("branched_at"));
     }
@@ -76,13 +74,21 @@ final class HistoryCommand {
         }
         List<String> columns = new ArrayList<>(List.of(
                 "AT=at", "KIND=kind", "FROM=database", "TO TIME=to_time", "TO LSN=to_lsn", "UNDO LSN=undo_lsn"));
-        if (restores.stream()
-                .anyMatch(
-                        restore -> !restore.get("prepared_transactions").items().isEmpty())) {
-            columns.add("STILL PREPARED=prepared_transactions");
+        for (Json restore : restores) {
+            Json back = restore.get(BroughtBack.FIELD);
+            restore.with("logins", back.get("logins")).with("passwords", back.get("passwords"));
         }
+        addIfUsed(columns, restores, "STILL PREPARED", "prepared_transactions");
+        addIfUsed(columns, restores, "LOGINS BACK", "logins");
+        addIfUsed(columns, restores, "OLD PASSWORDS", "passwords");
         output.raw("\nRestores:\n");
         output.list(restores, columns.toArray(String[]::new));
+    }
+
+    private static void addIfUsed(List<String> columns, List<Json> rows, String title, String list) {
+        if (rows.stream().anyMatch(row -> !row.get(list).items().isEmpty())) {
+            columns.add(title + "=" + list);
+        }
     }
 
     private static void printCommits(Output output, List<Json> commits) {
@@ -106,7 +112,7 @@ final class HistoryCommand {
         if (commit.get("omitted_changes").number() > 0) {
             changes.add("and %s more".formatted(commit.get("omitted_changes").text()));
         }
-        return String.join(", ", changes);
+        return (commit.get("undone").isTrue() ? "(undone) " : "") + String.join(", ", changes);
     }
 
     private static void printTree(Output output, BranchTree tree) {

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
@@ -7,6 +8,9 @@ import java.util.function.Function;
 final class RestoreCommands {
 
     private static final String YES = "Do not ask for confirmation.";
+
+    /** The server keeps the state before a restore for this long, however short the retention is. */
+    private static final Duration UNDO_TIME = Duration.ofMinutes(10);
 
     private RestoreCommands() {}
 
@@ -116,20 +120,23 @@ final class RestoreCommands {
     private static void replace(Call call, Json before, Kind kind, Function<Json, String> target, Json body) {
         DatabaseName name = call.database();
         String undo = howToUndo(name, before);
-        call.confirm("%s %s on %s %s? Its open transactions can fail. %s"
+        call.confirm("%s %s on %s %s? Its open transactions can fail. Roles and their passwords are replaced too. %s"
                 .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, before, accepted);
         call.caller().say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
+        BroughtBack.sentences(after).forEach(call.caller()::say);
         DatabaseSummary.print(
                 call.output(), after.with("at", accepted.get("at")).with("at_lsn", accepted.get("at_lsn")));
     }
 
     private static String howToUndo(DatabaseName name, Json database) {
         String retention = database.get(HistoryRetention.FIELD).text();
-        return retention.equals("0")
-                ? "This cannot be undone, because its history retention is 0."
-                : "'spg99 db restore %s --undo' undoes this within %s.".formatted(name, retention);
+        boolean isShorter = Durations.parse(retention)
+                .filter(time -> time.compareTo(UNDO_TIME) < 0)
+                .isPresent();
+        return "'spg99 db restore %s --undo' undoes this within %s."
+                .formatted(name, isShorter ? UNDO_TIME.toMinutes() + "m" : retention);
     }
 
     private static Json await(Call call, Json before, Json accepted) {

@@ -24,9 +24,9 @@ class HistoryCommandsTest {
             {"earliest": "2026-12-25T14:00:00.5Z", "earliest_lsn": "0/100", "latest": "2026-12-26T14:00:00Z",
              "latest_lsn": "0/900", "history_retention": "1d", "more_commits": true,
              "restores": [{"kind": "restore", "at": "2026-12-26T13:00:00.1Z", "database": "shop", "to_lsn": "0/200",
-               "undo_lsn": "0/700", "prepared_transactions": []}],
+               "undo_lsn": "0/700", "prepared_transactions": [], "brought_back": {"logins": ["leaver"]}}],
              "notable_commits": [{"at": "2026-12-26T12:00:00.1Z", "before_lsn": "0/300", "role": "app",
-               "omitted_changes": 2, "changes": [
+               "omitted_changes": 2, "undone": true, "changes": [
                  {"kind": "delete", "object_type": "table", "name": "public.sale", "rows": 5000},
                  {"kind": "drop", "object_type": "table", "name": "a\\u001b[2J\\nb", "rows": null}]}]}
             """;
@@ -137,8 +137,24 @@ class HistoryCommandsTest {
         Moment sent = new Moment(
                 Instant.parse(platform.bodies.getFirst().get("at").text()).toString());
         assertEquals(0, outcome.exitCode(), outcome.toString());
-        assertTrue(
-                outcome.err().startsWith("Restored acme/shop to " + sent + ". This cannot be undone"), outcome.err());
+        assertEquals(
+                "Restored acme/shop to " + sent + ". 'spg99 db restore acme/shop --undo' undoes this within 10m.\n",
+                outcome.err());
+    }
+
+    @Test
+    void aRestoreNamesWhatItBroughtBack() {
+        restoreEndsWith("shop", """
+                {"timeline_id": "new", "brought_back": {"logins": ["leaver", "a\\u001b[2J"], "passwords": ["app"],
+                 "prepared_transactions": ["pay_4711"], "omitted_names": 3}}""");
+        Outcome outcome = run("db restore acme/shop --at 2h --yes");
+        for (String words : List.of(
+                "can log in again: leaver, a\uFFFD[2J.",
+                "the password of that moment: app.",
+                "ROLLBACK PREPARED: pay_4711.",
+                "3 more names")) {
+            assertTrue(outcome.err().contains(words), outcome.toString());
+        }
     }
 
     @ParameterizedTest
@@ -163,7 +179,7 @@ class HistoryCommandsTest {
 
     @Test
     void theHistoryHasTheWindowItsCostTheCommitsAndTheTree() {
-        shop.with("storage_bytes", 30_000_000).with("history_bytes", 10_000_000);
+        shop.with("storage_bytes", 30_000_000).with("history_bytes", 10_000_000).with("live_bytes", 25_000_000);
         shop.with("archive_lag_seconds", 3);
         branch("nested", "preview");
         branch("test", "shop");
@@ -173,17 +189,17 @@ class HistoryCommandsTest {
                 latest               2026-12-26T14:00:00Z (LSN 0/900)
                 history_retention    1d
                 archive_lag_seconds  3
-                live_bytes           20.0 MB
+                live_bytes           25.0 MB
                 history_bytes        10.0 MB
 
                 Restores:
-                AT                    KIND     FROM  TO TIME  TO LSN  UNDO LSN
-                2026-12-26T13:00:00Z  restore  shop  -        0/200   0/700
+                AT                    KIND     FROM  TO TIME  TO LSN  UNDO LSN  LOGINS BACK
+                2026-12-26T13:00:00Z  restore  shop  -        0/200   0/700     leaver
 
                 Notable commits:
                 AT                    LSN BEFORE  ROLE  CHANGES
-                2026-12-26T12:00:00Z  0/300       app   DELETE 5000 rows of public.sale, DROP table a\uFFFD[2J b, \
-                and 2 more
+                2026-12-26T12:00:00Z  0/300       app   (undone) DELETE 5000 rows of public.sale, \
+                DROP table a\uFFFD[2J b, and 2 more
 
                 Branches:
                 DATABASE      STATE    AS OF  EXPIRES

@@ -3,7 +3,7 @@
 import { html } from 'lit-html';
 import { NAME } from './actions.js';
 import { addressOf, patch, pathOf, post, remove, settled } from './api.js';
-import { branchPoint, momentView } from './history-texts.js';
+import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
@@ -71,7 +71,7 @@ function showBranch(branch) {
     action: t('branch_open'),
     dismiss: () => t('close'),
     view: () => html`<div class="code"><pre tabindex="0">${branch.dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(branch.dsn)}</div>
-      <p>${t('branch_dsn')}</p>`,
+      <p>${t('branch_dsn')}</p> ${broughtBackView(branch.brought_back)}`,
     work: async () => {
       location.hash = addressOf(branch);
     },

@@ -1,6 +1,7 @@
 // Numbers and times as people read them, in their language.
 
 import { serverTime } from './api.js';
+import { localText } from './moments.js';
 import { language, t } from './words.js';
 
 /** @type {[Intl.RelativeTimeFormatUnit, number][]} */
@@ -37,7 +38,7 @@ export function ago(time) {
  * @returns {string} date and time of day
  */
 export function moment(time) {
-  return time ? new Date(time).toLocaleString(language, { dateStyle: 'medium', timeStyle: 'medium' }) : '';
+  return time ? localText(Date.parse(time)) : '';
 }
 
 /**

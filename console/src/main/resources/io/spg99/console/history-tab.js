@@ -6,9 +6,9 @@ import { addressOf, get, pathOf, serverTime } from './api.js';
 import { BranchTree } from './branches.js';
 import { askToBranch, openPreview } from './branching.js';
 import { ago, count, moment, size } from './format.js';
-import { branchPoint, changeText, commitMark, momentView, restoreMark, restoreText, retentionText } from './history-texts.js';
+import { branchPoint, broughtBackView, changeText, commitMark, exactText, momentView, restoreMark, restoreText, retentionText } from './history-texts.js';
 import { withOlderCommits } from './marks.js';
-import { isLsn, localText, lsnDistance, momentAt, NOW, parseMoment } from './moments.js';
+import { isLsn, lsnDistance, momentAt, NOW, parseMoment } from './moments.js';
 import { askToRestore } from './restoring.js';
 import { may } from './rights.js';
 import { Timeline } from './timeline.js';
@@ -221,7 +221,7 @@ export class HistoryPage {
         <div>
           ${commit.changes.map((change) => html`<p>${changeText(change)}</p>`)}
           ${commit.omitted_changes > 0 ? html`<p>${t('more_changes', { count: count(commit.omitted_changes) })}</p>` : nothing}
-          <small>${timeView(commit.at)} · ${commit.role}</small>
+          <small>${timeView(commit.at)} · ${commit.role}${commit.undone ? html` <span class="tag">${t('undone')}</span>` : nothing}</small>
         </div>
         <button class="quiet small" title=${mark.text} @click=${choose}>${t('just_before')}</button>
       </li>`;
@@ -243,11 +243,11 @@ export class HistoryPage {
     /** @param {import('./types.js').Restore} restore */
     const rowView = (restore) => {
       const before = restoreMark(restore);
-      const prepared = restore.prepared_transactions;
+      const back = restore.brought_back ?? { logins: [], passwords: [], prepared_transactions: restore.prepared_transactions, omitted_names: 0 };
       return html`<li>
         <div>
           <p>${restoreText(restore)}</p>
-          ${prepared.length > 0 ? html`<p class="hint">${t('still_prepared', { names: prepared.join(', ') })}</p>` : nothing}
+          ${broughtBackView(back)}
           <small>${timeView(restore.at)}${before ? nothing : ` · ${t('no_undo')}`}</small>
         </div>
         ${
@@ -283,7 +283,7 @@ function isOutside({ at, time }, { from, to }) {
 
 /** @param {Moment} moment */
 function fieldText({ at, time }) {
-  return at === NOW.at ? '' : isLsn(at) || time === undefined ? at : localText(time);
+  return at === NOW.at ? '' : isLsn(at) || time === undefined ? at : exactText({ at, time });
 }
 
 /** @param {string} time */
@@ -305,7 +305,7 @@ function bucketView({ wal_lsn, archived_lsn, archive_lag_seconds }) {
 
 /** @param {Database} database @param {History} history */
 function figuresView(database, { earliest }) {
-  const { storage_bytes: stored, history_bytes: past, history_retention: retention, last_error } = database;
+  const { live_bytes: live, history_bytes: past, history_retention: retention, last_error } = database;
   return html`<section class="card">
     <dl class="figures kept">
       <div><dt>${t('history_since')}</dt><dd>${ago(earliest)} <small>${moment(earliest)}</small></dd></div>
@@ -314,7 +314,7 @@ function figuresView(database, { earliest }) {
         <dd>${retentionText(retention)} ${may('can_scale') ? html`<small><a href=${addressOf(database)}>${t('change_in_settings')}</a></small>` : nothing}</dd>
       </div>
       <div><dt>${t('bucket')}</dt><dd>${bucketView(database)}</dd></div>
-      <div><dt>${t('live_bytes')}</dt><dd>${size(stored === null ? null : Math.max(0, stored - (past ?? 0)))}</dd></div>
+      <div><dt>${t('live_bytes')}</dt><dd>${size(live)} <small>${t('live_bytes_hint')}</small></dd></div>
       <div><dt>${t('history_bytes')}</dt><dd>${size(past)}</dd></div>
     </dl>
     ${last_error ? html`<p class="problem">${t('last_error')}: ${last_error}</p>` : nothing}

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { count, moment as localMoment } from './format.js';
-import { isLsn, momentAt, NOW, utcText } from './moments.js';
+import { isLsn, localText, momentAt, NOW, utcText } from './moments.js';
 import { hasText, language, t } from './words.js';
 import './words-history.js';
 
@@ -14,9 +14,29 @@ export function momentView({ at, time, text }) {
     return html`<span class="moment"><b>${t('moment_now')}</b></span>`;
   }
   const lsn = isLsn(at) ? `LSN ${at}` : undefined;
-  const local = time === undefined ? undefined : new Date(time).toLocaleString(language, { dateStyle: 'medium', timeStyle: 'long' });
-  const [first, ...others] = [text, local, time === undefined ? undefined : utcText({ at, time }), lsn].filter(Boolean);
+  const times = time === undefined ? [] : [exactText({ at, time }), utcText({ at, time })];
+  const [first, ...others] = [...new Set([text, ...times, lsn])].filter(Boolean);
   return html`<span class="moment"><b>${first}</b> ${others.length ? html`<span>${others.map((other) => html`<span>${other}</span> `)}</span>` : nothing}</span>`;
+}
+
+/** @param {Required<Moment>} moment @returns {string} the local time, with the fraction of a second that is sent */
+export function exactText(moment) {
+  return localText(moment.time).replace(' UTC', `${/\.\d+/.exec(utcText(moment))?.[0] ?? ''} UTC`);
+}
+
+/** A restore can be undone for ten minutes, however short the retention is. @param {string} retention */
+export function undoTimeText(retention) {
+  return retentionText(/^(0|(\dm)?(\d+s)?)$/.test(retention) ? '10m' : retention);
+}
+
+/** @param {import('./types.js').BroughtBack | null | undefined} back */
+export function broughtBackView(back) {
+  if (!back) {
+    return nothing;
+  }
+  const lists = Object.entries({ back_logins: back.logins, back_passwords: back.passwords, still_prepared: back.prepared_transactions });
+  return html`${lists.map(([word, names]) => (names.length > 0 ? html`<p class="hint">${t(word, { names: names.join(', ') })}</p>` : nothing))}
+    ${back.omitted_names > 0 ? html`<p class="hint">${t('back_omitted', { count: count(back.omitted_names) })}</p>` : nothing}`;
 }
 
 /** @param {string} retention like `7d` or `1h30m` @returns {string} like "7 days" */
@@ -32,7 +52,7 @@ export function retentionText(retention) {
 /** @param {import('./types.js').Change} change @returns {string} like "deleted 5,000 rows from public.sale" */
 export function changeText({ kind, object_type, name, rows }) {
   const typeWord = `object_${object_type.replaceAll(' ', '_')}`;
-  const word = [rows === 1 ? `c_${kind}_one` : '', `c_${kind}`].find(hasText) ?? 'c_other';
+  const word = [rows === 1 ? `c_${kind}_one` : '', `c_${kind}_${object_type}`, `c_${kind}`].find(hasText) ?? 'c_other';
   return t(word, { kind, name, type: hasText(typeWord) ? t(typeWord) : object_type, count: count(rows ?? 0) });
 }
 

@@ -168,9 +168,12 @@ function fixedOffset(zone) {
   return found ? (found[1] === '-' ? -1 : 1) * (Number(found[2] ?? 0) * HOUR + Number(found[3] ?? 0) * MINUTE) : undefined;
 }
 
-/** @param {number} time @returns {string} like `2026-12-26 14:05:00`, which {@link parseMoment} reads */
+/** Names the zone, because the command line would assume UTC. @param {number} time @returns {string} like `2026-12-26 14:05:00 UTC+1` */
 export function localText(time) {
-  return new Date(time + localOffset(time)).toISOString().slice(0, 19).replace('T', ' ');
+  const offset = localOffset(time);
+  const apart = new Date(Math.abs(offset)).toISOString().slice(11, 16);
+  const zone = (offset < 0 ? '-' : '+') + apart.replace(/^0?(\d+):00/, '$1');
+  return `${new Date(time + offset).toISOString().slice(0, 19).replace('T', ' ')} UTC${offset ? zone : ''}`;
 }
 
 /** @param {Required<Moment>} moment @returns {string} like `2026-12-26 11:05:00 UTC`, with the fraction of a second that is sent */

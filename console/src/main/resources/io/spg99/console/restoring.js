@@ -4,7 +4,7 @@ import { html, nothing } from 'lit-html';
 import { ApiError, get, pathOf, post, settled } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
-import { momentView, retentionText } from './history-texts.js';
+import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
 import { ask, Refusal, say, why } from './ui.js';
 import { t } from './words.js';
 
@@ -57,19 +57,24 @@ function askToReplace(database, { word, view, fields, body, then }) {
     dangerous: true,
     view: () => html`${view}
       <p>${t('restore_clients')} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
-      ${retention === '0' ? html`<p class="problem">${t('restore_final')}</p>` : html`<p>${t('restore_undo', { retention: retentionText(retention) })}</p>`} ${fields}
+      <p>${t('restore_undo', { retention: undoTimeText(retention) })}</p> ${fields}
       ${isRunning ? html`<progress aria-label=${t('restore_running')}></progress><p class="hint">${t('restore_running')}</p>` : nothing}`,
     work: async (form) => {
       isRunning = true;
       redraw();
-      await restore(database, body(form)).finally(() => (isRunning = false));
-      say(t(`${word}_done`, database));
+      const after = await restore(database, body(form)).finally(() => (isRunning = false));
+      const done = t(`${word}_done`, database);
+      if (after.brought_back) {
+        ask({ title: done, view: () => broughtBackView(after.brought_back) });
+      } else {
+        say(done);
+      }
       await then(form);
     },
   });
 }
 
-/** Returns when the database has its new contents. @param {Database} database @param {object} body */
+/** Returns the database when it has its new contents. @param {Database} database @param {object} body */
 async function restore(database, body) {
   /** @type {Database} */
   const before = await get(pathOf(database));
@@ -86,4 +91,5 @@ async function restore(database, body) {
   if (after.timeline_id === before.timeline_id) {
     throw new Refusal(t('restore_failed', { why: after.last_error ?? '' }));
   }
+  return after;
 }

@@ -39,6 +39,8 @@
  * @property {string | null} archived_lsn
  * @property {number} archive_lag_seconds
  * @property {number | null} history_bytes the part of storage_bytes that only the history needs
+ * @property {number | null} live_bytes
+ * @property {BroughtBack | null} brought_back
  * @property {boolean} restoring
  */
 
@@ -61,9 +63,12 @@
  * @property {string} to_lsn
  * @property {string | null} undo_lsn
  * @property {string[]} prepared_transactions
+ * @property {BroughtBack | null} brought_back
  */
 
-/** @typedef {{at: string, before_lsn: string, role: string, changes: Change[], omitted_changes: number}} Commit */
+/** @typedef {{logins: string[], passwords: string[], prepared_transactions: string[], omitted_names: number}} BroughtBack */
+
+/** @typedef {{at: string, before_lsn: string, role: string, changes: Change[], omitted_changes: number, undone: boolean}} Commit */
 
 /** @typedef {{kind: string, object_type: string, name: string, rows: number | null}} Change */
 

@@ -1,0 +1,36 @@
+package io.spg99.client;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Describes what a restore, a reset or a branch has brought back beside the data. */
+final class BroughtBack {
+
+    static final String FIELD = "brought_back";
+
+    private BroughtBack() {}
+
+    /** Returns one sentence for each kind of thing that the database's field names. */
+    static List<String> sentences(Json database) {
+        Json back = database.get(FIELD);
+        List<String> sentences = new ArrayList<>();
+        add(sentences, back.get("logins"), "These roles had been dropped or locked, and can log in again: %s.");
+        add(sentences, back.get("passwords"), "These roles have the password of that moment: %s.");
+        add(
+                sentences,
+                back.get("prepared_transactions"),
+                "These transactions are prepared again, and hold their locks until COMMIT PREPARED or"
+                        + " ROLLBACK PREPARED: %s.");
+        if (back.get("omitted_names").number() > 0) {
+            sentences.add("%s more names are not listed: look at pg_roles and pg_prepared_xacts."
+                    .formatted(back.get("omitted_names").text()));
+        }
+        return sentences;
+    }
+
+    private static void add(List<String> sentences, Json names, String sentence) {
+        if (!names.items().isEmpty()) {
+            sentences.add(sentence.formatted(names.text()));
+        }
+    }
+}

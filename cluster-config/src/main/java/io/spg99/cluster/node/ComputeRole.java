@@ -152,6 +152,7 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
+                        storage.objects(),
                         new TimelineDeletion(
                                 systemTimeline,
                                 new Collector(

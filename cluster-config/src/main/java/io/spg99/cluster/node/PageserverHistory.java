@@ -61,6 +61,11 @@ record PageserverHistory(
     }
 
     @Override
+    public Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
+        return Optional.of(reader.earliest(base, since));
+    }
+
+    @Override
     public void sweep() throws IOException {
         deletion.sweep();
     }

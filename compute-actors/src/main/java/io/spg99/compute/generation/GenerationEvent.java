@@ -4,6 +4,7 @@ import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -166,6 +167,11 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param validUntil seconds since 1970; empty for no end
      */
     record Login(String role, String verifier, Optional<Long> validUntil) {
+
+        public static Login of(RoleLogin login) {
+            return new Login(login.role(), login.verifier(), login.validUntil());
+        }
+
         @Override
         public String toString() {
             return "Login[role=" + role + "]";

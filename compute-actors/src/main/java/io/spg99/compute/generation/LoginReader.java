@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.spg99.compute.generation.GenerationEvent.Login;
+import io.spg99.storage.agent.RoleLogin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryStream;
@@ -44,18 +45,8 @@ final class LoginReader {
     /** What the serializer adds to a login's name and verifier. */
     private static final int BYTES_PER_LOGIN = 40;
 
-    /** The Gateway can use only these verifiers. A far future counts as no end, and -infinity as 1970. */
-    private static final String LOGINS = """
-            SELECT rolname, rolpassword,
-                CASE WHEN rolvaliduntil < '9999-01-01'
-                    THEN floor(greatest(extract(epoch FROM rolvaliduntil), 0))::bigint END
-            FROM pg_authid
-            WHERE rolcanlogin AND NOT rolsuper AND NOT rolreplication
-                AND rolpassword LIKE 'SCRAM-SHA-256$%' AND octet_length(rolpassword) <= 512
-            """;
-
-    private static final String NAMED = LOGINS + "AND rolname = ANY (?::name[]) ORDER BY rolname";
-    private static final String PAGE = LOGINS + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
+    private static final String NAMED = RoleLogin.SELECT + "AND rolname = ANY (?::name[]) ORDER BY rolname";
+    private static final String PAGE = RoleLogin.SELECT + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
 
     /** What to read next. */
     sealed interface Position {
@@ -173,8 +164,7 @@ final class LoginReader {
         List<Login> logins = new ArrayList<>();
         try (ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
-                Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
-                logins.add(new Login(rows.getString(1), rows.getString(2), validUntil));
+                logins.add(Login.of(RoleLogin.of(rows)));
             }
         }
         return List.copyOf(logins);

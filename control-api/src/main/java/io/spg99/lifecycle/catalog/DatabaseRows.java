@@ -7,7 +7,6 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -21,6 +20,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -95,11 +95,6 @@ public final class DatabaseRows implements DatabaseCatalog {
                         if (spec.from().isPresent()) {
                             passwords.add(connection, spec);
                             Migrations.refuseOlderPrograms(connection);
-                        }
-                        Optional<Copy> withLogins = spec.from().filter(Copy::keepPasswords);
-                        if (withLogins.isPresent()) {
-                            RoleLogins.copy(
-                                    connection, withLogins.get().source().databaseId(), spec.databaseId());
                         }
                         UsageRows.begin(connection, spec, clock.instant());
                         return Done.getInstance();
@@ -238,13 +233,29 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
-        return RoleLogins.write(sql, databaseId, scope, known)
-                .whenComplete((changed, failure) -> {
-                    if (failure != null || changed) {
-                        logins.written(failure);
-                    }
-                })
-                .thenApply(changed -> Done.getInstance());
+        return writeLogins(databaseId, scope, known).thenApply(changed -> Done.getInstance());
+    }
+
+    @Override
+    public CompletionStage<Done> replaceLogins(String databaseId, List<GenerationEvent.Login> known) {
+        return writeLogins(databaseId, LoginScope.ALL, known)
+                .thenCompose(changed ->
+                        changed ? logins.expiredEverywhere() : CompletableFuture.completedStage(Done.getInstance()));
+    }
+
+    /** Returns whether anything has changed. */
+    private CompletionStage<Boolean> writeLogins(
+            String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
+        return RoleLogins.write(sql, databaseId, scope, known).whenComplete((changed, failure) -> {
+            if (failure != null || changed) {
+                logins.written(failure);
+            }
+        });
+    }
+
+    @Override
+    public CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
+        return RoleLogins.read(sql, databaseId);
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +21,10 @@ final class RoleLogins {
 
     private static final String REMOVE = "DELETE FROM catalog.login WHERE database_id = ? AND role <> ALL (?)";
 
-    private static final String READ = """
-            SELECT role, verifier, extract(epoch FROM valid_until)::bigint
-            FROM catalog.login WHERE database_id = ? AND role = ANY (?)""";
+    private static final String READ_ALL =
+            "SELECT role, verifier, extract(epoch FROM valid_until)::bigint FROM catalog.login WHERE database_id = ?";
+
+    private static final String READ = READ_ALL + " AND role = ANY (?)";
 
     /** A database that is being deleted may be gone already. */
     private static final String WRITE = """
@@ -31,10 +33,6 @@ final class RoleLogins {
             FROM catalog.database d, unnest(?, ?, ?) sent (role, verifier, valid_until) WHERE d.id = ?
             ON CONFLICT (database_id, role)
                 DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until""";
-
-    private static final String COPY = """
-            INSERT INTO catalog.login (database_id, role, verifier, valid_until)
-            SELECT ?, role, verifier, valid_until FROM catalog.login WHERE database_id = ?""";
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
@@ -61,13 +59,24 @@ final class RoleLogins {
                 });
     }
 
-    /** Lets the parent's roles log in to a new branch until its first writer has sent the logins that it really has. */
-    static void copy(Connection connection, String parentId, String branchId) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement(COPY)) {
-            insert.setString(1, branchId);
-            insert.setString(2, parentId);
-            insert.executeUpdate();
+    static CompletionStage<List<Login>> read(Sql sql, String databaseId) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement(READ_ALL)) {
+                select.setString(1, databaseId);
+                return logins(select);
+            }
+        });
+    }
+
+    private static List<Login> logins(PreparedStatement select) throws SQLException {
+        List<Login> logins = new ArrayList<>();
+        try (ResultSet rows = select.executeQuery()) {
+            while (rows.next()) {
+                Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
+                logins.add(new Login(rows.getString(1), rows.getString(2), validUntil));
+            }
         }
+        return logins;
     }
 
     private static int removeOthers(Connection connection, String databaseId, LoginScope scope, List<Login> logins)
@@ -98,18 +107,12 @@ final class RoleLogins {
         if (logins.isEmpty()) {
             return logins;
         }
-        Set<Login> stored = new HashSet<>();
         try (PreparedStatement select = connection.prepareStatement(READ)) {
             select.setString(1, databaseId);
             select.setArray(2, roles(connection, logins));
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
-                    stored.add(new Login(rows.getString(1), rows.getString(2), validUntil));
-                }
-            }
+            Set<Login> stored = new HashSet<>(logins(select));
+            return logins.stream().filter(login -> !stored.contains(login)).toList();
         }
-        return logins.stream().filter(login -> !stored.contains(login)).toList();
     }
 
     private static int upsert(Connection connection, String databaseId, List<Login> logins) throws SQLException {

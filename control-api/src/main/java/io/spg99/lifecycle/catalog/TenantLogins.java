@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,9 @@ final class TenantLogins {
 
     /** Who is not known waits that long for the catalog's return; most clients have given up by then. */
     private static final Duration UNKNOWN_WAITS = Duration.ofSeconds(30);
+
+    /** Clients wait during a restore, so it does not wait out a cache time that an operator has made longer. */
+    private static final Duration LONGEST_EXPIRY_WAIT = Duration.ofSeconds(1);
 
     private static final Executor ASK_AGAIN = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
@@ -165,6 +169,12 @@ final class TenantLogins {
                 kept.replaceAll((user, question) -> new Kept(question.answer(), VOID, question.known()));
             }
         }
+    }
+
+    /** Completes when the Gateways of other nodes no longer use an answer that they have cached before this call. */
+    CompletionStage<Done> expiredEverywhere() {
+        long wait = Math.min(ttl.toMillis(), LONGEST_EXPIRY_WAIT.toMillis());
+        return new CompletableFuture<Done>().completeOnTimeout(Done.getInstance(), wait, TimeUnit.MILLISECONDS);
     }
 
     /** Asks again and again until {@code end}. */

@@ -236,6 +236,22 @@ class CatalogTest {
         assertEquals(List.of("1", "-", "3", "1", "-"), verifiers(roles));
     }
 
+    @Test
+    void givenLoginsThatAGatewayHasCached_whenARestoreReplacesThem_thenOnlyTheNewOnesAreKnown() {
+        DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(catalog.databases().add(spec));
+        String id = spec.databaseId();
+        get(catalog.databases().logins(id, List.of(login("a", "1"), login("b", "1"))));
+        assertEquals(List.of("1", "1", "-"), verifiers(List.of("a", "b", "c")));
+        List<GenerationEvent.Login> restored =
+                List.of(login("b", "2"), new GenerationEvent.Login("c", "2", Optional.of(1L << 33)));
+
+        get(catalog.databases().replaceLogins(id, restored));
+
+        assertEquals(List.of("-", "2", "2"), verifiers(List.of("a", "b", "c")));
+        assertEquals(Set.copyOf(restored), Set.copyOf(get(catalog.databases().loginsOf(id))));
+    }
+
     private List<String> verifiers(List<String> roles) {
         return roles.stream()
                 .map(role -> get(catalog.directory().find(role, "app")))

@@ -336,6 +336,7 @@ class BranchesTest {
         JsonNode schemas = API.get("/v2/openapi.json").json().at("/components/schemas");
         assertEquals(fields(schemas.at("/History/properties")), fields(history));
         assertEquals(fields(schemas.at("/Restore/properties")), fields(history.at("/restores/0")));
+        assertEquals(fields(schemas.at("/BroughtBack/properties")), fields(history.at("/restores/0/brought_back")));
         assertEquals(fields(schemas.at("/NotableCommit/properties")), fields(history.at("/notable_commits/0")));
         assertEquals(
                 fields(schemas.at("/NotableChange/properties")), fields(history.at("/notable_commits/0/changes/0")));

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.StatementsSeen;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -124,7 +125,8 @@ final class FakeDatabases implements Databases, Histories {
         History.Commit commit =
                 new History.Commit(EARLIEST, before.orElse(LATEST_LSN).toString(), "tnt_1", List.of(drop), 0);
         History.Restore restore = new History.Restore(
-                "restore", EARLIEST, "app", Optional.empty(), "0/2000000", Optional.empty(), List.of());
+                "restore", EARLIEST, "app", Optional.empty(), "0/2000000", Optional.empty(), List.of(),
+                Optional.of(new BroughtBack(List.of("leaver"), List.of(), List.of(), 0)));
         return CompletableFuture.completedStage(new HistoryReply.Shown(new History(
                 EARLIEST,
                 "0/1000000",

@@ -63,6 +63,16 @@ public interface DatabaseCatalog {
         return logins(databaseId, LoginScope.ALL, logins);
     }
 
+    /** Replaces all logins of a database, and completes when every Gateway checks passwords against them. */
+    default CompletionStage<Done> replaceLogins(String databaseId, List<GenerationEvent.Login> logins) {
+        return logins(databaseId, logins);
+    }
+
+    /** Returns the logins that were saved for a database. */
+    default CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
+        return CompletableFuture.completedStage(List.of());
+    }
+
     /**
      * Stores lines of a database's server log for its tenant. The caller does not wait. Lines that cannot be written
      * soon are dropped and counted.

@@ -1,7 +1,11 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.wal.TimelineId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -13,6 +17,11 @@ public interface TimelineStore {
      * caller must persist the one that it uses.
      */
     CompletionStage<Base> make(TimelineId timeline);
+
+    /** Returns the logins with which a sealed timeline begins, or empty if its seal has not stored them. */
+    default CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {
+        return CompletableFuture.completedStage(Optional.empty());
+    }
 
     /** Removes all that belongs to this timeline alone; repeating it is harmless. */
     CompletionStage<Done> delete(TimelineId timeline);

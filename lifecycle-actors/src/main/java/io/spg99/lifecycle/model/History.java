@@ -38,6 +38,7 @@ public record History(
      * @param toTime the moment to which it went; for an LSN or a recovery, the time of the last commit that it kept
      * @param undoLsn a restore to this LSN brings back the state just before; empty for a recovery
      * @param preparedTransactions those that were still prepared afterwards
+     * @param broughtBack empty if only data came back
      */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
     public record Restore(
@@ -47,19 +48,38 @@ public record History(
             Optional<Instant> toTime,
             String toLsn,
             Optional<String> undoLsn,
-            List<String> preparedTransactions) {
+            List<String> preparedTransactions,
+            Optional<BroughtBack> broughtBack) {
 
         public Restore {
             preparedTransactions = List.copyOf(preparedTransactions);
         }
+
+        public Restore(
+                String kind,
+                Instant at,
+                String database,
+                Optional<Instant> toTime,
+                String toLsn,
+                Optional<String> undoLsn,
+                List<String> preparedTransactions) {
+            this(kind, at, database, toTime, toLsn, undoLsn, preparedTransactions, Optional.empty());
+        }
     }
 
-    /** @param beforeLsn a branch or a restore at this LSN has every earlier commit, and not this one */
+    /**
+     * @param beforeLsn a branch or a restore at this LSN has every earlier commit, and not this one
+     * @param undone the database's present state lacks this commit, because of a restore or a reset
+     */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
-    public record Commit(Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges) {
+    public record Commit(Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges, boolean undone) {
 
         public Commit {
             changes = List.copyOf(changes);
+        }
+
+        public Commit(Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges) {
+            this(at, beforeLsn, role, changes, omittedChanges, false);
         }
     }
 

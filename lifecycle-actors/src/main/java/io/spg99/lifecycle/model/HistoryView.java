@@ -18,7 +18,10 @@ import java.util.Optional;
  * @param archiveLagSeconds how long the oldest commit that is not in object storage has waited; 0 if there is none
  * @param historyBytes the part of {@code storage_bytes} that only the history needs
  * @param restoring a restore or a recovery is in progress
- * @param historyDueAt when the database's actor next has to archive, delete or restore something; a time in the past means at once
+ * @param historyDueAt when the database's actor next has to archive, delete or restore something; a time in the past
+ *     means at once
+ * @param liveBytes what the present state takes: the newest snapshot with the blocks that it shares, and the WAL since
+ * @param broughtBack by the last restore or reset, or else by the creation of the branch; empty if only data came back
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -33,12 +36,32 @@ public record HistoryView(
         long archiveLagSeconds,
         Optional<Long> historyBytes,
         Boolean restoring,
-        Optional<Instant> historyDueAt) {
+        Optional<Instant> historyDueAt,
+        Optional<Long> liveBytes,
+        Optional<BroughtBack> broughtBack) {
 
     public HistoryView {
         // Earlier releases wrote views without these fields.
         historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
         restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Without the size of the live data, and with nothing brought back. */
+    public HistoryView(
+            Optional<String> parent,
+            Optional<String> parentId,
+            Optional<Instant> branchedAt,
+            Optional<String> branchedLsn,
+            String historyRetention,
+            Optional<Instant> expiresAt,
+            Optional<Instant> archivedAt,
+            Optional<String> archivedLsn,
+            long archiveLagSeconds,
+            Optional<Long> historyBytes,
+            Boolean restoring,
+            Optional<Instant> historyDueAt) {
+        this(parent, parentId, branchedAt, branchedLsn, historyRetention, expiresAt, archivedAt, archivedLsn,
+                archiveLagSeconds, historyBytes, restoring, historyDueAt, Optional.empty(), Optional.empty());
     }
 
     /** Of a database of which nothing is known but what it was asked to be. */

@@ -2,6 +2,8 @@ package io.spg99.storage.history;
 
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.wal.Lsn;
+import java.util.Optional;
 
 /** The answer to a {@link HistoryCommand}. */
 public sealed interface HistoryAnswer extends StorageMessage {
@@ -26,6 +28,15 @@ public sealed interface HistoryAnswer extends StorageMessage {
 
     record Collected(Retained retained) implements HistoryAnswer {}
 
-    /** @param more older notable commits were left out */
-    record Listed(Commits commits, boolean more) implements HistoryAnswer {}
+    /**
+     * @param more older notable commits were left out
+     * @param earliest a cut at a lower LSN lacks a commit from before the time that was asked for; a Pageserver of an
+     *     earlier release does not send it
+     */
+    record Listed(Commits commits, boolean more, Optional<Lsn> earliest) implements HistoryAnswer {
+
+        public Listed(Commits commits, boolean more) {
+            this(commits, more, Optional.empty());
+        }
+    }
 }

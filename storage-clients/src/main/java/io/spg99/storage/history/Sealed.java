@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param lastCommitAt the time of the source's latest commit before the cut; empty if that is not known
  * @param preparedTransactions the identifiers of the first 100 prepared transactions that it has kept
  * @param storedBytes what object storage holds of the new timeline alone
+ * @param sharedBytes the size of the layers of other timelines that it uses; an earlier release does not send it
  */
 public record Sealed(
         String image,
@@ -20,9 +21,24 @@ public record Sealed(
         Lsn cut,
         Optional<Instant> lastCommitAt,
         List<String> preparedTransactions,
-        long storedBytes) {
+        long storedBytes,
+        Optional<Long> sharedBytes) {
 
     public Sealed {
         preparedTransactions = List.copyOf(preparedTransactions);
+    }
+
+    public Sealed(
+            String image,
+            TimelineBase base,
+            Lsn cut,
+            Optional<Instant> lastCommitAt,
+            List<String> preparedTransactions,
+            long storedBytes) {
+        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.empty());
+    }
+
+    public Sealed withSharedBytes(long bytes) {
+        return new Sealed(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.of(bytes));
     }
 }

@@ -35,12 +35,19 @@ public final class CommitReader {
     private static final Lsn LAST_POSITION = new Lsn(-1);
 
     private final ObjectStore objects;
+    private final EarliestCuts cuts;
 
     /** The least recently used first. Guarded by itself. */
     private final SequencedMap<TimelineId, Walk> walks = new LinkedHashMap<>();
 
     public CommitReader(ObjectStore objects) {
         this.objects = objects;
+        this.cuts = new EarliestCuts(objects);
+    }
+
+    /** Returns the lowest LSN at which the timeline has every archived commit up to {@code since}. */
+    public Lsn earliest(TimelineBase base, Instant since) throws IOException {
+        return cuts.find(base, since);
     }
 
     private record Stored(Optional<String> newestManifest, List<NotableCommit> notable) {}

@@ -182,7 +182,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         List<NotableCommit> listed = NotableCommit.first(found.notable(), list.limit());
         return new HistoryAnswer.Listed(
                 new Commits(found.end(), found.lastCommitAt(), listed),
-                listed.size() < found.notable().size());
+                listed.size() < found.notable().size(),
+                work.earliest(list.base(), list.since()));
     }
 
     private void sweepUnlessBusy() {

@@ -31,6 +31,11 @@ public interface HistoryWork {
     /** See {@link CommitReader#read}. */
     Commits commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit) throws IOException;
 
+    /** See {@link CommitReader#earliest}. Empty means that it is not known. */
+    default Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
+        return Optional.empty();
+    }
+
     /** See {@link Collector#sweep}. */
     void sweep() throws IOException;
 

@@ -2,7 +2,6 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
-import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -292,12 +291,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private void tell(Manifest newest, SnapshotMaker.Result result) {
-        long shared = newest.layers().stream()
-                .filter(layer -> layer.owner().isPresent())
-                .mapToLong(Layer::bytes)
-                .sum();
         PageserverReply.Snapshot next = new PageserverReply.Snapshot(
-                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes(), shared);
+                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes(), newest.sharedBytes());
         boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
                 .isPresent();
         if (!old) {

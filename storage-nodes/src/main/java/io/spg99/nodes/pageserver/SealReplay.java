@@ -17,6 +17,7 @@ import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -95,7 +96,8 @@ final class SealReplay implements SealProtocol.Replay {
             fetchSharedCatalogs(replay, before);
             times.ended("files");
             CutWal found = Blocking.await(fetching);
-            List<String> prepared = promote(replay, replay.takeWal(fetched, wal.history(), found.cut()));
+            SealStatements.Kept kept = promote(replay, replay.takeWal(fetched, wal.history(), found.cut()));
+            Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();
             TimelineBase base = renew(replay.pgdata(), image);
             Manifest first = storeChanges(replay, base);
@@ -105,13 +107,19 @@ final class SealReplay implements SealProtocol.Replay {
                     base,
                     found.cut(),
                     found.lastCommitAt(Blocking.await(summary)),
-                    prepared,
-                    store.addedBytes() - storedBefore + Origin.bytesOfCopies(first));
+                    kept.preparedTransactions(),
+                    store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + Blocking.await(loginBytes));
             return new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
         } finally {
             FileTree.delete(fetched);
             times.ended("clean");
         }
+    }
+
+    private long storeLogins(SealStatements.Kept kept) throws IOException {
+        return kept.logins().isPresent()
+                ? SealedLogins.put(objects, request.timeline(), kept.logins().get())
+                : 0;
     }
 
     private Manifest imageManifest(Path image) throws IOException {
@@ -134,20 +142,20 @@ final class SealReplay implements SealProtocol.Replay {
                 }));
     }
 
-    /** Returns the prepared transactions that are kept. The server has shut down cleanly by then. */
-    private List<String> promote(Replay replay, PgWalDirectory wal) throws IOException {
+    /** The server has shut down cleanly when this returns. */
+    private SealStatements.Kept promote(Replay replay, PgWalDirectory wal) throws IOException {
         times.ended("wal");
         Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
         Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
         try {
             Promotion server = Promotion.start(replay, wal, sockets, deadline);
             times.ended("replay");
-            List<String> prepared = new SealStatements(server.socket(), deadline)
+            SealStatements.Kept kept = new SealStatements(server.socket(), deadline)
                     .run(request.owner().name(), request.contents());
             times.ended("sql");
             server.shutDown();
             times.ended("shutdown");
-            return prepared;
+            return kept;
         } finally {
             FileTree.delete(sockets);
         }

@@ -1,7 +1,9 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.SealRequest.Contents;
+import io.spg99.storage.snapshot.SealedLogins;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -11,6 +13,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.postgresql.PGConnection;
 
 /** The SQL of a seal. It connects to the tenant's database only to roll prepared transactions back. */
@@ -26,6 +29,15 @@ final class SealStatements {
     /** The base image creates the tenant's database first. */
     private static final String DATABASE = "SELECT datname FROM pg_database ORDER BY oid LIMIT 1";
 
+    private static final String LOGINS = RoleLogin.SELECT + "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
+
+    /**
+     * What the new timeline begins with.
+     *
+     * @param logins empty if there are too many to store
+     */
+    record Kept(List<String> preparedTransactions, Optional<List<RoleLogin>> logins) {}
+
     private final Path socket;
     private final Duration limit;
 
@@ -35,8 +47,8 @@ final class SealStatements {
         this.limit = limit;
     }
 
-    /** Gives the tenant's database its name, and returns the prepared transactions that are kept. Blocks. */
-    List<String> run(String name, Contents contents) throws IOException {
+    /** Gives the tenant's database its name, and returns what is kept. Blocks. */
+    Kept run(String name, Contents contents) throws IOException {
         try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
             String database = column(agent, DATABASE).getFirst();
             List<String> prepared = column(agent, PREPARED);
@@ -55,10 +67,21 @@ final class SealStatements {
             if (contents == Contents.BRANCH) {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
             }
-            return keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of();
+            return new Kept(keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
         }
+    }
+
+    private static Optional<List<RoleLogin>> logins(Connection connection) throws SQLException {
+        List<RoleLogin> logins = new ArrayList<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(LOGINS)) {
+            while (rows.next()) {
+                logins.add(RoleLogin.of(rows));
+            }
+        }
+        return logins.size() > SealedLogins.MOST ? Optional.empty() : Optional.of(logins);
     }
 
     /** PostgreSQL ends a prepared transaction only from its own database. */

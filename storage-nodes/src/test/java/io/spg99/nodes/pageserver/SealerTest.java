@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.SealRequest.Contents;
@@ -21,7 +22,9 @@ import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Seed;
@@ -192,8 +195,11 @@ class SealerTest {
         Sealed sealed = sealer.seal(request);
 
         assertEquals(List.of(), sealed.preparedTransactions());
+        assertEquals(Optional.of(List.of()), SealedLogins.read(timelines.objects, request.timeline()));
         assertNotEquals(parent.base.systemIdentifier(), sealed.base().systemIdentifier());
         assertTrue(sealed.storedBytes() < 100_000, "it shares the parent's layers: " + sealed.storedBytes());
+        assertEquals(
+                Optional.of(snapshot.layers().stream().mapToLong(Layer::bytes).sum()), sealed.sharedBytes());
         assertArrayEquals(sealed.base().firstWal(), sealer.seal(request).base().firstWal(), "a repetition");
         Timeline branch = started(request);
         try (Connection connection = branch.connect()) {
@@ -220,6 +226,10 @@ class SealerTest {
         try (Connection connection = restored.connect()) {
             assertHolds(inSecondGeneration, connection);
             assertEquals("t", ask(connection, PASSWORD));
+            String verifier = ask(connection, "SELECT rolpassword FROM pg_authid WHERE rolname = 'reader'");
+            assertEquals(
+                    Optional.of(List.of(new RoleLogin("reader", verifier, Optional.empty()))),
+                    SealedLogins.read(timelines.objects, sealed.base().timeline()));
             run(connection, "COMMIT PREPARED 'it''s {open}'");
         }
         restored.stop();

@@ -1,17 +1,13 @@
 package io.spg99.storage.snapshot;
 
-import com.github.luben.zstd.Zstd;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.NotableCommit.Change;
 import io.spg99.storage.wal.Lsn;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -36,9 +32,6 @@ final class CommitCodec {
 
     private static final int SUMMARY_MAGIC = 0x43475053;
     private static final int NOTABLE_MAGIC = 0x4E475053;
-    private static final int VERSION = 1;
-    private static final int HEADER = 12;
-    private static final int LEVEL = 3;
 
     /** @param upperBound no commit in this list or before it is later */
     record Notable(Instant upperBound, List<NotableCommit> commits) {}
@@ -56,14 +49,15 @@ final class CommitCodec {
             out.number(pending.prepared() ? 1 : 0);
             write(out, pending.message());
         }
-        return frame(SUMMARY_MAGIC, out);
+        return Frames.frame(SUMMARY_MAGIC, out);
     }
 
     static CommitSummary decodeSummary(String key, byte[] stored) throws CorruptSnapshotException {
-        return parse(
+        return Frames.parse(
                 key,
                 stored,
                 SUMMARY_MAGIC,
+                LONGEST,
                 in -> new CommitSummary(
                         in.upTo(1) == 1 ? Optional.of(time(in)) : Optional.empty(),
                         time(in),
@@ -87,11 +81,11 @@ final class CommitCodec {
                 out.number(change.rows().orElse(-1L) + 1);
             }
         }
-        return frame(NOTABLE_MAGIC, out);
+        return Frames.frame(NOTABLE_MAGIC, out);
     }
 
     static Notable decodeNotable(String key, byte[] stored) throws CorruptSnapshotException {
-        return parse(key, stored, NOTABLE_MAGIC, in -> new Notable(time(in), list(in, () -> commit(in))));
+        return Frames.parse(key, stored, NOTABLE_MAGIC, LONGEST, in -> new Notable(time(in), list(in, () -> commit(in))));
     }
 
     private static NotableCommit commit(BodyReader in) {
@@ -107,32 +101,6 @@ final class CommitCodec {
                         string(in),
                         Optional.of(in.number() - 1).filter(rows -> rows >= 0)));
         return new NotableCommit(at, before, role, changes, omitted);
-    }
-
-    private static byte[] frame(int magic, BodyWriter out) {
-        byte[] compressed = Zstd.compress(out.toByteArray(), LEVEL);
-        return LayerFormat.buffer(HEADER + compressed.length)
-                .putInt(magic)
-                .putInt(VERSION)
-                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
-                .put(compressed)
-                .array();
-    }
-
-    private static <T> T parse(String key, byte[] stored, int magic, Function<BodyReader, T> parser)
-            throws CorruptSnapshotException {
-        ByteBuffer header = ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN);
-        if (stored.length < HEADER || header.getInt() != magic || header.getInt() != VERSION) {
-            throw new CorruptSnapshotException(key, "its kind or its version is unknown");
-        }
-        if (header.getInt() != LayerFormat.crc(stored, HEADER, stored.length - HEADER)) {
-            throw new CorruptSnapshotException(key, "its checksum is wrong");
-        }
-        return BodyReader.parse(key, stored, HEADER, LONGEST, in -> {
-            T value = parser.apply(in);
-            in.requireEnd();
-            return value;
-        });
     }
 
     private static <T> List<T> list(BodyReader in, Supplier<T> element) {

@@ -97,6 +97,14 @@ public record Manifest(
         return Optional.empty();
     }
 
+    /** The size of its layers that belong to other timelines. */
+    public long sharedBytes() {
+        return layers.stream()
+                .filter(layer -> layer.owner().isPresent())
+                .mapToLong(Layer::bytes)
+                .sum();
+    }
+
     /** The same files as a snapshot of a new timeline, which refers to this one's objects under their owners. */
     public Manifest sharedWith(TimelineId child) {
         List<Layer> shared = layers.stream()

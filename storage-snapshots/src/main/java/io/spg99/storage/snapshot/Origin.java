@@ -57,6 +57,8 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
             throw new IllegalArgumentException("the first manifest does not belong to the timeline's base: timeline="
                     + base.timeline() + " manifest=" + first.timeline() + "/" + SnapshotStore.name(first));
         }
+        // The manifest has this figure, so it is not stored a second time.
+        sealed = sealed.withSharedBytes(first.sharedBytes());
     }
 
     public static String key(TimelineId timeline) {

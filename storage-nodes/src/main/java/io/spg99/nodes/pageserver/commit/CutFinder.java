@@ -23,7 +23,8 @@ public final class CutFinder implements WalSink {
     private Lsn cut;
     private Lsn lastRecord = Lsn.ZERO;
     private Optional<Instant> latestCommit = Optional.empty();
-    private boolean laterCommitSeen;
+    private Optional<Lsn> lastCommitEnd = Optional.empty();
+    private Optional<Instant> laterCommit = Optional.empty();
 
     /** @param from the end of a record, such as a manifest's end; no commit before it may be later than the time */
     public CutFinder(
@@ -51,7 +52,7 @@ public final class CutFinder implements WalSink {
         try {
             walker.accept(at, bytes.slice(bytes.position(), length));
         } catch (MalformedWalException e) {
-            if (!laterCommitSeen) {
+            if (laterCommit.isEmpty()) {
                 throw e;
             }
         }
@@ -59,7 +60,7 @@ public final class CutFinder implements WalSink {
 
     /** Whether more WAL cannot change the cut, so that the reader can stop. */
     public boolean isFound() {
-        return laterCommitSeen || !walker.position().isBefore(limit);
+        return laterCommit.isPresent() || !walker.position().isBefore(limit);
     }
 
     /** The end of the last record that the cut keeps. A segment switch ends where the next segment begins. */
@@ -77,22 +78,39 @@ public final class CutFinder implements WalSink {
         return latestCommit;
     }
 
+    /** The end of the last commit record between the finder's start and the cut; empty if there is none. */
+    public Optional<Lsn> lastCommitEnd() {
+        return lastCommitEnd;
+    }
+
+    /** The time of the first commit that is later than the finder's time, once it has been read. */
+    public Optional<Instant> laterCommit() {
+        return laterCommit;
+    }
+
     private final class Progress implements TransactionRecords.Events {
+
+        private boolean isCommit;
 
         @Override
         public void committed(int xid, Instant at, Lsn begin) {
-            laterCommitSeen |= time.isPresent() && at.isAfter(time.get());
-            if (!laterCommitSeen && (latestCommit.isEmpty() || at.isAfter(latestCommit.get()))) {
+            isCommit = true;
+            if (laterCommit.isEmpty() && time.filter(at::isAfter).isPresent()) {
+                laterCommit = Optional.of(at);
+            }
+            if (laterCommit.isEmpty() && (latestCommit.isEmpty() || at.isAfter(latestCommit.get()))) {
                 latestCommit = Optional.of(at);
             }
         }
 
         @Override
         public void passed(Lsn begin, Lsn end) {
-            if (!laterCommitSeen) {
+            if (laterCommit.isEmpty()) {
                 lastRecord = begin;
                 cut = end;
+                lastCommitEnd = isCommit ? Optional.of(end) : lastCommitEnd;
             }
+            isCommit = false;
         }
     }
 }

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +124,59 @@ class CommitReaderTest {
         assertEquals(List.of("a"), names(reader.read(base, Instant.EPOCH, Optional.of(b), 2)));
         assertEquals(List.of("d", "c", "b"), names(reader.read(base, time(20), Optional.empty(), 10)));
         assertEquals(List.of("d"), names(reader.read(base, time(31), Optional.empty(), 10)));
+    }
+
+    /** Commits, and returns the end of the commit's record. */
+    private Lsn commitAt(long second) {
+        commits.commit((int) second, second);
+        return commits.wal.end();
+    }
+
+    private void publishWithSummary(long lastCommit) throws IOException {
+        CommitSummary summary = new CommitSummary(Optional.of(time(lastCommit)), Instant.EPOCH, List.of());
+        new CommitSummaries(objects, base.timeline()).put(publish(time(lastCommit + 1)), summary, List.of());
+    }
+
+    @Test
+    void givenCommitsAndManifests_whenAskedInAnyOrder_thenTheEarliestLsnIsTheEndOfTheLastCommitUpToTheTime()
+            throws Exception {
+        Lsn first = commitAt(10);
+        publishWithSummary(10);
+        Lsn second = commitAt(20);
+        commits.wal.switchSegment();
+        publishWithSummary(20);
+        commits.wal.switchSegment();
+        publishWithSummary(20);
+        Lsn third = commitAt(30);
+        archiveUpTo(commits.wal.end());
+        Map<Integer, Lsn> expected = Map.of(9, base.end(), 10, first, 19, first, 20, second, 29, second, 99, third);
+
+        for (int time : List.of(9, 10, 19, 20, 29, 99, 29, 9, 99, 19)) {
+            assertEquals(expected.get(time), reader.earliest(base, time(time)), "second " + time);
+            assertEquals(expected.get(time), new CommitReader(objects).earliest(base, time(time)), "second " + time);
+        }
+        assertEquals(third, reader.earliest(base, time(99)));
+        Lsn fourth = commitAt(40);
+        archiveUpTo(fourth);
+        assertEquals(fourth, reader.earliest(base, time(99)));
+    }
+
+    @Test
+    void givenLostWalAtTheStartOfTheWindow_whenAsked_thenTheEarliestLsnIsThatOfTheNextManifest() throws Exception {
+        commitAt(10);
+        commits.wal.switchSegment();
+        Lsn manifest = commitAt(20);
+        publishWithSummary(20);
+        commitAt(30);
+        archiveUpTo(commits.wal.end());
+        String key = objects.list(archive.prefix()).stream()
+                .filter(name -> name.endsWith(".zst"))
+                .findFirst()
+                .orElseThrow();
+        objects.delete(key);
+        objects.putIfAbsent(key, new byte[100]);
+
+        assertEquals(manifest, reader.earliest(base, time(15)));
     }
 
     @Test

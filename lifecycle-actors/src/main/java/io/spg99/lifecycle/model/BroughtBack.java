@@ -1,0 +1,68 @@
+package io.spg99.lifecycle.model;
+
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.storage.agent.RoleLogin;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * What a restore, a reset or a branch has brought back beside the data. It is stored in the journal.
+ *
+ * @param logins roles that can log in again; they had been dropped, or had lost their login or their password
+ * @param passwords roles whose password is another one than before
+ * @param preparedTransactions those that are prepared again, and hold their locks
+ * @param omittedNames how many more names belong in the three lists
+ */
+@JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+public record BroughtBack(
+        List<String> logins, List<String> passwords, List<String> preparedTransactions, int omittedNames) {
+
+    /** The actor's state has these lists for each restore in the history, and one message carries 50 restores. */
+    private static final int MOST_ROLES = 10;
+
+    private static final int MOST_PREPARED = 5;
+
+    public BroughtBack {
+        logins = List.copyOf(logins);
+        passwords = List.copyOf(passwords);
+        preparedTransactions = List.copyOf(preparedTransactions);
+    }
+
+    /** Compares the logins before and after. Returns empty if nothing has come back. */
+    public static Optional<BroughtBack> of(
+            List<RoleLogin> before, List<RoleLogin> after, List<String> prepared, Instant now) {
+        Map<String, String> verifiers = before.stream()
+                .filter(login -> isValid(login, now))
+                .collect(Collectors.toMap(RoleLogin::role, RoleLogin::verifier));
+        Map<Boolean, List<String>> changed = after.stream()
+                .filter(login -> isValid(login, now) && !login.verifier().equals(verifiers.get(login.role())))
+                .map(RoleLogin::role)
+                .collect(Collectors.partitioningBy(verifiers::containsKey));
+        List<String> logins = changed.getOrDefault(false, List.of());
+        List<String> passwords = changed.getOrDefault(true, List.of());
+        if (logins.isEmpty() && passwords.isEmpty() && prepared.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new BroughtBack(
+                first(logins, MOST_ROLES),
+                first(passwords, MOST_ROLES),
+                first(prepared, MOST_PREPARED),
+                beyond(logins, MOST_ROLES) + beyond(passwords, MOST_ROLES) + beyond(prepared, MOST_PREPARED)));
+    }
+
+    private static boolean isValid(RoleLogin login, Instant now) {
+        return login.validUntil().filter(end -> end <= now.getEpochSecond()).isEmpty();
+    }
+
+    private static List<String> first(List<String> names, int most) {
+        return names.stream().limit(most).toList();
+    }
+
+    private static int beyond(List<String> names, int most) {
+        return Math.max(0, names.size() - most);
+    }
+}

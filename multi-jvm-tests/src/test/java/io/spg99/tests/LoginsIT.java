@@ -13,7 +13,6 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -119,17 +118,70 @@ class LoginsIT {
             assertEquals(202, reset.status(), reset.body()::toString);
             api.awaitDatabase(
                     "demo", branch, Limits.HANG, now -> !now.path("restoring").asBoolean());
+            assertEquals(branch, whereLogsIn(branch, reader, "of-the-parent"));
             assertEquals(branch, whereLogsIn(branch, dev.user(), password));
             assertEquals(branch, whereLogsIn(branch, dev.user(), dev.password()));
-            // The first writer after the reset sends its logins to the catalog.
-            Awaitility.await("the login of the parent's role")
-                    .atMost(Limits.HANG)
-                    .pollInterval(Duration.ofMillis(500))
-                    .ignoreExceptionsInstanceOf(SQLException.class)
-                    .until(() -> whereLogsIn(branch, reader, "of-the-parent").equals(branch));
         } finally {
             api.delete(path + "?force=true");
         }
+    }
+
+    @Test
+    void givenChangedLogins_whenBranchedAndRestored_thenTheFirstLoginsAreThoseOfTheMoment() throws Exception {
+        assertEquals(
+                201,
+                api.post("/v2/tenants/demo/dbs", "{\"name\":\"" + NAME + "\"}").status());
+        String lsn;
+        try (Connection owner = owner()) {
+            execute(owner, "CREATE USER app PASSWORD 'first'; CREATE USER leaver PASSWORD 'leaked'");
+            execute(owner, "CREATE TABLE sale AS SELECT 9.49 AS amount");
+            execute(owner, "BEGIN; CREATE TABLE paid (); PREPARE TRANSACTION 'pay'");
+            lsn = ask(owner, "SELECT pg_current_wal_lsn()");
+            execute(owner, "COMMIT PREPARED 'pay'");
+            execute(owner, "ALTER USER app PASSWORD 'second'; DROP USER leaver; CREATE USER later PASSWORD 'new'");
+            execute(owner, "ALTER TABLE sale ALTER amount TYPE int");
+        }
+        String named = "{'logins':['leaver'],'passwords':['app'],'prepared_transactions':[%s],'omitted_names':0}";
+        String branch = NAME + "_earlier";
+        String from =
+                "{'name':'%s','from':{'database':'%s','at':'%s','keep_passwords':true}}".formatted(branch, NAME, lsn);
+        try {
+            assertEquals(201, api.post("/v2/tenants/demo/dbs", json(from)).status());
+            JsonNode made = api.awaitDatabase(
+                    "demo",
+                    branch,
+                    Limits.HANG,
+                    now -> !now.path("state").asText().equals("creating"));
+            assertLoginsOfTheMoment(branch);
+            assertEquals(json(named.formatted("")), made.path("brought_back").toString());
+        } finally {
+            api.delete("/v2/tenants/demo/dbs/" + branch + "?force=true");
+        }
+
+        assertEquals(
+                202, api.post(PATH + "/restore", json("{'at':'" + lsn + "'}")).status());
+        JsonNode restored = api.awaitDatabase(
+                "demo", NAME, Limits.HANG, now -> !now.path("restoring").asBoolean());
+
+        assertLoginsOfTheMoment(NAME);
+        assertEquals(
+                json(named.formatted("'pay'")), restored.path("brought_back").toString());
+        JsonNode history = api.get(PATH + "/history").body();
+        assertEquals(restored.path("brought_back"), history.at("/restores/0/brought_back"));
+        assertEquals(
+                "public.sale.amount",
+                history.at("/notable_commits/0/changes/0/name").asText());
+        assertTrue(history.at("/notable_commits/0/undone").asBoolean(), history::toString);
+    }
+
+    private void assertLoginsOfTheMoment(String database) throws SQLException {
+        assertWrongPassword(database, "later." + dev.user(), "new");
+        assertWrongPassword(database, "app." + dev.user(), "second");
+        assertEquals(database, whereLogsIn(database, "app." + dev.user(), "first"));
+    }
+
+    private static String json(String withApostrophes) {
+        return withApostrophes.replace('\'', '"');
     }
 
     private void assertWrongPassword(String database, String user, String password) {

@@ -46,7 +46,8 @@ final class LoginReader {
     private static final int BYTES_PER_LOGIN = 40;
 
     private static final String NAMED = RoleLogin.SELECT + "AND rolname = ANY (?::name[]) ORDER BY rolname";
-    private static final String PAGE = RoleLogin.SELECT + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
+    private static final String PAGE =
+            RoleLogin.SELECT + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
 
     /** What to read next. */
     sealed interface Position {

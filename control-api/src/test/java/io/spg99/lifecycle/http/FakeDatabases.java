@@ -125,7 +125,13 @@ final class FakeDatabases implements Databases, Histories {
         History.Commit commit =
                 new History.Commit(EARLIEST, before.orElse(LATEST_LSN).toString(), "tnt_1", List.of(drop), 0);
         History.Restore restore = new History.Restore(
-                "restore", EARLIEST, "app", Optional.empty(), "0/2000000", Optional.empty(), List.of(),
+                "restore",
+                EARLIEST,
+                "app",
+                Optional.empty(),
+                "0/2000000",
+                Optional.empty(),
+                List.of(),
                 Optional.of(new BroughtBack(List.of("leaver"), List.of(), List.of(), 0)));
         return CompletableFuture.completedStage(new HistoryReply.Shown(new History(
                 EARLIEST,

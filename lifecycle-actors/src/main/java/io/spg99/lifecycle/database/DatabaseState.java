@@ -263,7 +263,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
 
         private Existing begun(TimelineBegun event) {
             return withSpec(spec.withTimeline(event.timelineId()))
-                    .with(timelines().begun(event.recovery(), event.cutAt(), event.cut()))
+                    .with(timelines().begun(event))
                     .measured(event.measures(), Optional.empty());
         }
 

@@ -2,8 +2,10 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
@@ -21,6 +23,7 @@ import java.util.stream.Stream;
  * @param branchedAt of a branch: the parent's moment at which it was made or last reset, if its time is known
  * @param former those that restores have left and that are still in the history, oldest first
  * @param abandoned the ids of the timelines of failed restores, until their objects are deleted
+ * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Timelines(
@@ -31,7 +34,8 @@ public record Timelines(
         Optional<Lsn> branchedLsn,
         Optional<RestoreStarted> restoring,
         List<Former> former,
-        List<String> abandoned) {
+        List<String> abandoned,
+        Optional<BroughtBack> broughtBackByBranch) {
 
     static final Timelines INITIAL = new Timelines(
             TimelineBase.CREATION + 1,
@@ -41,7 +45,8 @@ public record Timelines(
             Optional.empty(),
             Optional.empty(),
             List.of(),
-            List.of());
+            List.of(),
+            Optional.empty());
 
     /** A timeline that was the database's from {@code since} until {@code replacement} happened. */
     public record Former(
@@ -52,8 +57,17 @@ public record Timelines(
         abandoned = List.copyOf(abandoned);
     }
 
-    Timelines begun(int number, Optional<Instant> at, Optional<Lsn> lsn) {
-        return new Timelines(firstGeneration, number, replacedAt, at, lsn, restoring, former, abandoned);
+    Timelines begun(TimelineBegun event) {
+        return new Timelines(
+                firstGeneration,
+                event.recovery(),
+                replacedAt,
+                event.cutAt(),
+                event.cut(),
+                restoring,
+                former,
+                abandoned,
+                event.broughtBack());
     }
 
     Timelines restoring(RestoreStarted restore) {
@@ -65,14 +79,23 @@ public record Timelines(
                 branchedLsn,
                 Optional.of(restore),
                 former,
-                abandoned);
+                abandoned,
+                broughtBackByBranch);
     }
 
     Timelines restoreFailed() {
         List<String> all = Stream.concat(abandoned.stream(), restoring.stream().map(RestoreStarted::timelineId))
                 .toList();
         return new Timelines(
-                firstGeneration, recovery, replacedAt, branchedAt, branchedLsn, Optional.empty(), former, all);
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                Optional.empty(),
+                former,
+                all,
+                broughtBackByBranch);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -85,7 +108,8 @@ public record Timelines(
                 fromParent ? Optional.of(event.replacement().toLsn()) : branchedLsn,
                 Optional.empty(),
                 Stream.concat(former.stream(), Stream.of(left)).toList(),
-                abandoned);
+                abandoned,
+                Optional.empty());
     }
 
     Timelines without(String timelineId) {
@@ -100,6 +124,30 @@ public record Timelines(
                 branchedLsn,
                 restoring,
                 rest,
-                abandoned.stream().filter(id -> !id.equals(timelineId)).toList());
+                abandoned.stream().filter(id -> !id.equals(timelineId)).toList(),
+                broughtBackByBranch);
+    }
+
+    /** Returns what came back with the current timeline, for as long as the one before it is in the history. */
+    public Optional<BroughtBack> broughtBack() {
+        return former.isEmpty()
+                ? broughtBackByBranch
+                : former.getLast().replacement().broughtBack();
+    }
+
+    /** Returns true if the current timeline does not continue from the commit at this position. */
+    public boolean isUndone(Lsn commit) {
+        // Follows the replacements back. Each timeline has higher LSNs than the one before it.
+        Optional<Lsn> cut = Optional.empty();
+        for (Former left : former.reversed()) {
+            if (commit.isAfter(left.end())) {
+                break;
+            }
+            if (cut.isEmpty() || cut.get().isAfter(left.end())) {
+                Replacement replacement = left.replacement();
+                cut = Optional.of(replacement.kind() == Replacement.Kind.RESET ? Lsn.ZERO : replacement.toLsn());
+            }
+        }
+        return cut.filter(lsn -> !commit.isBefore(lsn)).isPresent();
     }
 }

@@ -72,7 +72,8 @@ public record History(
      * @param undone the database's present state lacks this commit, because of a restore or a reset
      */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
-    public record Commit(Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges, boolean undone) {
+    public record Commit(
+            Instant at, String beforeLsn, String role, List<Change> changes, int omittedChanges, boolean undone) {
 
         public Commit {
             changes = List.copyOf(changes);

@@ -60,8 +60,21 @@ public record HistoryView(
             Optional<Long> historyBytes,
             Boolean restoring,
             Optional<Instant> historyDueAt) {
-        this(parent, parentId, branchedAt, branchedLsn, historyRetention, expiresAt, archivedAt, archivedLsn,
-                archiveLagSeconds, historyBytes, restoring, historyDueAt, Optional.empty(), Optional.empty());
+        this(
+                parent,
+                parentId,
+                branchedAt,
+                branchedLsn,
+                historyRetention,
+                expiresAt,
+                archivedAt,
+                archivedLsn,
+                archiveLagSeconds,
+                historyBytes,
+                restoring,
+                historyDueAt,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Of a database of which nothing is known but what it was asked to be. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -17,12 +18,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Retention;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
@@ -287,6 +290,58 @@ class DatabaseHistoryTest {
         assertEquals(4, first.generation());
         assertTrue(first.first());
         assertTrue(request.notBefore().isAfter(END));
+    }
+
+    @Test
+    void givenChangedLogins_whenRestored_thenTheCatalogHasTheOldOnesBeforeTheAnswerNamesThem() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.catalog.logins.addAll(List.of(
+                new GenerationEvent.Login("app", "new", Optional.empty()),
+                new GenerationEvent.Login("later", "new", Optional.empty())));
+        world.store.sealedLogins = List.of(
+                new RoleLogin("app", "old", Optional.empty()), new RoleLogin("leaver", "old", Optional.empty()));
+        world.catalog.loginFailures.set(1);
+        Optional<BroughtBack> expected = Optional.of(new BroughtBack(List.of("leaver"), List.of("app"), List.of(), 0));
+
+        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, true), world.replies.getRef()));
+        seal();
+        Awaitility.await("the failed write").until(() -> world.catalog.loginFailures.get() == 0);
+        assertFalse(world.written().getLast() instanceof TimelineCreated, "the restore waits for the catalog");
+        world.restart();
+        QuorumCommand.Create create = world.expectQuorum(QuorumCommand.Create.class);
+
+        assertEquals(
+                world.store.sealedLogins.stream().map(GenerationEvent.Login::of).toList(), world.catalog.logins);
+        create.replyTo().tell(new QuorumReply.Created());
+        Awaitility.await("the end of the restore")
+                .until(() -> !world.catalog.views.getLast().history().restoring());
+        assertEquals(expected, world.catalog.views.getLast().history().broughtBack());
+    }
+
+    @Test
+    void givenWalThatIsOlderThanTheRetention_whenItsLsnIsLocated_thenItIsOutsideTheHistory() {
+        World world = afterACrash(0);
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        promise(world, 3);
+        archive(END);
+        answers.expectMessageClass(HistoryReply.Located.class);
+        world.clock.advance(Duration.ofDays(2));
+        Lsn lastCommit = END.plus(-1000);
+        histories.earliest = Optional.of(lastCommit);
+
+        world.database.tell(new Database.Locate(Moment.at(lastCommit.plus(-8)), answers.getRef()));
+        assertEquals(
+                lastCommit.toString(),
+                answers.expectMessageClass(HistoryReply.Outside.class).earliestLsn());
+        world.database.tell(new Database.Locate(Moment.at(lastCommit), answers.getRef()));
+        assertEquals(
+                lastCommit,
+                answers.expectMessageClass(HistoryReply.Located.class).source().limit());
+        world.database.tell(new Database.ShowHistory(Optional.empty(), 1, answers.getRef()));
+        assertEquals(
+                lastCommit.toString(),
+                answers.expectMessageClass(HistoryReply.Shown.class).history().earliestLsn());
     }
 
     @Test

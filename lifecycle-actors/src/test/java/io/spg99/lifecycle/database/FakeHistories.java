@@ -31,6 +31,9 @@ final class FakeHistories implements TimelineHistories {
         return new HistoryServices(this, recovery, Optional::empty);
     }
 
+    /** What a listing says about the lowest LSN in the window. */
+    volatile Optional<Lsn> earliest = Optional.empty();
+
     /** Its request is the end of the WAL. */
     Call<Lsn, HistoryAnswer.Archived> nextArchive() {
         return next(archives);
@@ -76,6 +79,6 @@ final class FakeHistories implements TimelineHistories {
     public CompletionStage<HistoryAnswer.Listed> commits(
             TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
         return CompletableFuture.completedStage(
-                new HistoryAnswer.Listed(new Commits(base.end(), Optional.empty(), List.of()), false));
+                new HistoryAnswer.Listed(new Commits(base.end(), Optional.empty(), List.of()), false, earliest));
     }
 }

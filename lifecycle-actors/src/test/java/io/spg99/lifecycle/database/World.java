@@ -27,6 +27,7 @@ import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -560,6 +561,7 @@ final class World {
 
     /** Object storage that succeeds unless told otherwise. */
     static final class Store implements TimelineStore {
+        volatile List<RoleLogin> sealedLogins = List.of();
         final AtomicInteger made = new AtomicInteger();
         final AtomicInteger deleted = new AtomicInteger();
         final AtomicInteger failures = new AtomicInteger();
@@ -571,6 +573,11 @@ final class World {
             }
             TimelineBase base = Samples.BASE;
             return CompletableFuture.completedStage(new Base("image-" + made.incrementAndGet(), base));
+        }
+
+        @Override
+        public CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {
+            return CompletableFuture.completedStage(Optional.of(sealedLogins));
         }
 
         @Override
@@ -591,6 +598,7 @@ final class World {
         final List<GenerationEvent.Login> logins = new CopyOnWriteArrayList<>();
         final List<LogLine> log = new CopyOnWriteArrayList<>();
         final List<StatementFigures> executed = new CopyOnWriteArrayList<>();
+        final AtomicInteger loginFailures = new AtomicInteger();
         final AtomicInteger removed = new AtomicInteger();
         final AtomicInteger failures = new AtomicInteger();
 
@@ -618,6 +626,20 @@ final class World {
         public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
             logins.addAll(known);
             return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Done> replaceLogins(String databaseId, List<GenerationEvent.Login> known) {
+            if (loginFailures.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+                return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
+            }
+            logins.clear();
+            return logins(databaseId, known);
+        }
+
+        @Override
+        public CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
+            return CompletableFuture.completedStage(List.copyOf(logins));
         }
 
         @Override

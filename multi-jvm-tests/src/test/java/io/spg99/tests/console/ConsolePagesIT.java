@@ -483,6 +483,7 @@ class ConsolePagesIT {
         browser.see("dialog .target", "UTC");
         browser.click("dialog button[type=submit]", "Restore");
         browser.see(".restores li", "Restored to");
+        browser.see(".commits li .tag", "undone");
         assertEquals("5000 sales", shop.sql(countRows));
         browser.click(".tabs a", "SQL");
         browser.see(".sql .hint", "The last results are hidden");

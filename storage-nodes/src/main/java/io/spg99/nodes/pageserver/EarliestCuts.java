@@ -1,7 +1,6 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.commit.CutFinder;
-
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;

@@ -292,7 +292,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private void tell(Manifest newest, SnapshotMaker.Result result) {
         PageserverReply.Snapshot next = new PageserverReply.Snapshot(
-                timeline, newest.end(), newest.walStart(), result.storedBytes(), result.liveBytes(), newest.sharedBytes());
+                timeline,
+                newest.end(),
+                newest.walStart(),
+                result.storedBytes(),
+                result.liveBytes(),
+                newest.sharedBytes());
         boolean old = snapshot.filter(known -> known.equals(next) || known.end().isAfter(next.end()))
                 .isPresent();
         if (!old) {

@@ -85,7 +85,8 @@ final class CommitCodec {
     }
 
     static Notable decodeNotable(String key, byte[] stored) throws CorruptSnapshotException {
-        return Frames.parse(key, stored, NOTABLE_MAGIC, LONGEST, in -> new Notable(time(in), list(in, () -> commit(in))));
+        return Frames.parse(
+                key, stored, NOTABLE_MAGIC, LONGEST, in -> new Notable(time(in), list(in, () -> commit(in))));
     }
 
     private static NotableCommit commit(BodyReader in) {

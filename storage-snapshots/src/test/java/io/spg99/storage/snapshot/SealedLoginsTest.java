@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class SealedLoginsTest {
 
     /** Written by the first version. Never change it. */
-    private static final String GOLDEN = "535047520100000069927b9928b52ffd202c610100030762c3bc63686572036f6e6500" + "07657870697265640374776f0105677565737405746872656581a4a7da06";
+    private static final String GOLDEN = "535047520100000069927b9928b52ffd202c610100030762c3bc63686572036f6e6500"
+            + "07657870697265640374776f0105677565737405746872656581a4a7da06";
 
     private static final TimelineId TIMELINE = new TimelineId("c".repeat(32));
 

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.event;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
@@ -166,10 +167,28 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
      * @param recovery the number of the platform's last recovery
      * @param cut of a branch: where its parent's WAL was cut
      * @param cutAt the same as a time, if that is known
+     * @param broughtBack the logins and passwords of a branch that its parent no longer has
      */
     record TimelineBegun(
-            String timelineId, int recovery, Optional<Lsn> cut, Optional<Instant> cutAt, Measures measures, Instant at)
-            implements DatabaseEvent {}
+            String timelineId,
+            int recovery,
+            Optional<Lsn> cut,
+            Optional<Instant> cutAt,
+            Measures measures,
+            Instant at,
+            Optional<BroughtBack> broughtBack)
+            implements DatabaseEvent {
+
+        public TimelineBegun(
+                String timelineId,
+                int recovery,
+                Optional<Lsn> cut,
+                Optional<Instant> cutAt,
+                Measures measures,
+                Instant at) {
+            this(timelineId, recovery, cut, cutAt, measures, at, Optional.empty());
+        }
+    }
 
     /** The writer goes on serving while {@code timelineId} is sealed. */
     record RestoreStarted(String timelineId, Copy from, Instant at) implements DatabaseEvent {}

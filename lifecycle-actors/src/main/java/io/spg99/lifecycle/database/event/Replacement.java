@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param databaseName of the database whose history was used
  * @param toTime the moment that was asked for, or else the time of the last commit that was kept
  * @param toLsn where that history was cut
+ * @param broughtBack empty if only data came back, and in the events of an earlier release
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record Replacement(
@@ -21,7 +23,8 @@ public record Replacement(
         String databaseName,
         Optional<Instant> toTime,
         Lsn toLsn,
-        List<String> preparedTransactions) {
+        List<String> preparedTransactions,
+        Optional<BroughtBack> broughtBack) {
 
     /** The names are wire format: do not rename. */
     public enum Kind {
@@ -35,5 +38,15 @@ public record Replacement(
 
     public Replacement {
         preparedTransactions = List.copyOf(Objects.requireNonNullElse(preparedTransactions, List.of()));
+    }
+
+    public Replacement(
+            Kind kind,
+            String databaseId,
+            String databaseName,
+            Optional<Instant> toTime,
+            Lsn toLsn,
+            List<String> preparedTransactions) {
+        this(kind, databaseId, databaseName, toTime, toLsn, preparedTransactions, Optional.empty());
     }
 }

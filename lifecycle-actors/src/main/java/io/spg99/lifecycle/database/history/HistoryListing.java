@@ -27,14 +27,14 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
 
     CompletionStage<History> read() {
         Window.Span current = window.spans().getLast();
-        return list(current, limit)
-                .thenCompose(listed -> addOlder(
-                        new Page(
-                                listed.commits().lastCommitAt(),
-                                listed.commits().notable(),
-                                listed.more()),
-                        olderSpans()))
-                .thenApply(this::history);
+        return list(current, limit).thenCompose(listed -> {
+            Page page =
+                    new Page(listed.commits().lastCommitAt(), listed.commits().notable(), listed.more());
+            CompletionStage<Window> narrowed = window.spans().size() == 1
+                    ? CompletableFuture.completedStage(window.narrowed(current, listed.earliest()))
+                    : window.narrowed(histories, Optional.empty());
+            return addOlder(page, olderSpans()).thenCombine(narrowed.thenApply(Window::earliestLsn), this::history);
+        });
     }
 
     private List<Window.Span> olderSpans() {
@@ -63,10 +63,10 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
         });
     }
 
-    private History history(Page page) {
+    private History history(Page page, Lsn earliestLsn) {
         return new History(
                 window.earliest(),
-                window.earliestLsn().toString(),
+                earliestLsn.toString(),
                 window.latest(),
                 window.latestLsn().toString(),
                 page.lastCommitAt(),
@@ -75,7 +75,7 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
                         .limit(MOST_RESTORES)
                         .map(HistoryListing::restore)
                         .toList(),
-                page.commits().stream().map(HistoryListing::commit).toList(),
+                page.commits().stream().map(this::commit).toList(),
                 page.more());
     }
 
@@ -88,10 +88,11 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
                 done.toTime(),
                 done.toLsn().toString(),
                 Optional.of(former.end().toString()).filter(end -> done.kind() != Replacement.Kind.RECOVERY),
-                done.preparedTransactions());
+                done.preparedTransactions(),
+                done.broughtBack());
     }
 
-    private static History.Commit commit(NotableCommit commit) {
+    private History.Commit commit(NotableCommit commit) {
         return new History.Commit(
                 commit.at(),
                 commit.before().toString(),
@@ -100,6 +101,7 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
                         .map(change ->
                                 new History.Change(change.kind(), change.objectType(), change.name(), change.rows()))
                         .toList(),
-                commit.omittedChanges());
+                commit.omittedChanges(),
+                database.timelines().isUndone(commit.before()));
     }
 }

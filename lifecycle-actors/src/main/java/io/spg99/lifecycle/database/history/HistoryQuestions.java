@@ -45,18 +45,16 @@ public final class HistoryQuestions {
         if (refusal.isPresent()) {
             actor.answer(locate.replyTo(), refusal.get());
         } else if (isArchived(database, locate.moment())) {
-            actor.answer(locate.replyTo(), locate(database, locate.moment(), actor.now()));
+            answer(database, locate, actor.now());
         } else {
             Instant asked = actor.now();
-            archiving.catchUp(
-                    database,
-                    LOCATE_LIMIT,
-                    true,
-                    (state, caughtUp) -> actor.answer(
-                            locate.replyTo(),
-                            refusal(state)
-                                    .orElseGet(
-                                            () -> caughtUp ? locate(state, locate.moment(), asked) : notArchived())));
+            archiving.catchUp(database, LOCATE_LIMIT, true, (state, caughtUp) -> {
+                if (caughtUp && refusal(state).isEmpty()) {
+                    answer(state, locate, asked);
+                } else {
+                    actor.answer(locate.replyTo(), refusal(state).orElseGet(this::notArchived));
+                }
+            });
         }
     }
 
@@ -64,16 +62,39 @@ public final class HistoryQuestions {
     private boolean isArchived(Existing database, Moment moment) {
         Measures known = storage.known(database);
         Instant archivedAt = Window.archivedAt(database, known);
+        // An LSN is too old if a commit follows it that has left the window, so the archive must have all of those.
+        Instant windowStart =
+                actor.now().minus(database.spec().tunables().retention().history());
         return moment.lsn()
-                        .filter(lsn -> !lsn.isAfter(Window.archivedEnd(database, known)))
+                        .filter(lsn ->
+                                !lsn.isAfter(Window.archivedEnd(database, known)) && archivedAt.isAfter(windowStart))
                         .isPresent()
                 || moment.time()
                         .filter(time -> time.isBefore(archivedAt.minus(CLOCK_SKEW)))
                         .isPresent();
     }
 
-    private HistoryReply locate(Existing database, Moment moment, Instant asked) {
+    private void answer(Existing database, Database.Locate locate, Instant asked) {
+        Moment moment = locate.moment();
         Window window = Window.of(database, storage.known(database), asked, asked);
+        boolean mayBeInside = window.find(database.spec(), moment).isPresent();
+        if (mayBeInside && moment.lsn().map(window::isEnd).orElse(true)) {
+            actor.answer(locate.replyTo(), locate(database, window, moment));
+            return;
+        }
+        // A refusal names the lowest possible LSN, so it needs the narrowed window too.
+        CompletionStage<Void> unused = window.narrowed(actor.histories(), moment.lsn())
+                .thenApply(narrowed -> locate(database, narrowed, moment))
+                .exceptionally(failure -> mayBeInside ? unreadable(failure) : window.outside())
+                .thenAccept(reply -> actor.answer(locate.replyTo(), reply));
+    }
+
+    private static HistoryReply unreadable(Throwable failure) {
+        return new HistoryReply.Unavailable(
+                "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure)));
+    }
+
+    private static HistoryReply locate(Existing database, Window window, Moment moment) {
         return window.find(database.spec(), moment)
                 .<HistoryReply>map(HistoryReply.Located::new)
                 .orElseGet(window::outside);
@@ -116,10 +137,8 @@ public final class HistoryQuestions {
         Window window = Window.of(database, known, asked, latest);
         return new HistoryListing(actor.histories(), database, window, show.before(), show.limit())
                 .read()
-                .handle((history, failure) -> history != null
-                        ? new HistoryReply.Shown(history)
-                        : new HistoryReply.Unavailable(
-                                "cannot read the database's history: " + Outcome.why(Outcome.of(null, failure))));
+                .<HistoryReply>thenApply(HistoryReply.Shown::new)
+                .exceptionally(HistoryQuestions::unreadable);
     }
 
     private Optional<HistoryReply> refusal(Existing database) {

@@ -12,17 +12,17 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Source;
-import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
-import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -35,7 +35,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * <pre>
  * RestoreStarted -> seal, while the writer serves -> transactions finish, new ones wait -> writer killed
- *                -> promises on the old timeline, and its end archived -> TimelineReplaced -> TimelineCreated -> wake
+ *                -> promises on the old timeline, and its end archived -> TimelineReplaced
+ *                -> logins replaced in the catalog -> TimelineCreated -> wake
  * </pre>
  *
  * The promises keep an old writer that still runs somewhere from acknowledging a commit. A recovery has no writer and
@@ -66,7 +67,7 @@ public final class Restoration {
     private record Sealing(TimelineId timeline) implements Stage {}
 
     /** @param frozen the pools were told to hold new transactions back */
-    private record Switching(Sealed sealed, boolean frozen) implements Stage {}
+    private record Switching(SealResult.Made made, boolean frozen) implements Stage {}
 
     private final DatabaseContext actor;
     private final PoolsChild pools;
@@ -152,7 +153,7 @@ public final class Restoration {
         boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
         return switch (stage) {
             case Idle idle ->
-                paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(this::seal));
+                paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(request -> seal(database, request)));
             case Sealing sealing -> Step.NOTHING;
             case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
         };
@@ -169,10 +170,13 @@ public final class Restoration {
                 : database.timelines().restoring().map(restore -> SealPlans.restore(database, known, restore));
     }
 
-    private void seal(SealRequest request) {
+    private void seal(Existing database, SealRequest request) {
+        Optional<String> loginsOf = TimelineFacts.needsRecovery(database, actor.services())
+                ? Optional.empty()
+                : Optional.of(database.spec().databaseId());
         stage = new Sealing(request.timeline());
         actor.pipe(
-                () -> actor.histories().seal(request),
+                () -> Seals.make(actor, request, loginsOf),
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
@@ -181,13 +185,13 @@ public final class Restoration {
             return actor.ignoreStale(ended);
         }
         return switch (ended.outcome()) {
-            case Outcome.Failed<HistoryAnswer.OfSeal> failed -> onSealFailed(database, failed.reason(), false);
-            case Outcome.Ok<HistoryAnswer.OfSeal> ok ->
+            case Outcome.Failed<SealResult> failed -> onSealFailed(database, failed.reason(), false);
+            case Outcome.Ok<SealResult> ok ->
                 switch (ok.value()) {
-                    case HistoryAnswer.SealRefused refused -> onSealFailed(database, refused.reason(), true);
-                    case HistoryAnswer.SealMade made ->
+                    case SealResult.Refused refused -> onSealFailed(database, refused.reason(), true);
+                    case SealResult.Made made ->
                         Step.act(() -> {
-                            stage = new Switching(made.sealed(), false);
+                            stage = new Switching(made, false);
                             actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
                         });
                 };
@@ -219,20 +223,20 @@ public final class Restoration {
         if (TimelineFacts.needsRecovery(database, actor.services())) {
             return replace(
                     database,
-                    switching.sealed(),
+                    switching.made(),
                     Optional.empty(),
-                    switching.sealed().cut());
+                    switching.made().sealed().cut());
         }
         if (archiving.isComplete(database)) {
             Optional<Source> from = database.timelines()
                     .restoring()
                     .map(restore -> restore.from().source());
-            return replace(database, switching.sealed(), from, Window.archivedEnd(database, storage.known(database)));
+            return replace(database, switching.made(), from, Window.archivedEnd(database, storage.known(database)));
         }
         if (!switching.frozen()
                 && stopping.canDrain(database)
                 && !database.scaleState().hasCandidate()) {
-            stage = new Switching(switching.sealed(), true);
+            stage = new Switching(switching.made(), true);
             pools.freeze(database, SWITCH_LIMIT);
             actor.timers().start(Timer.RESTORE_PAUSE, DRAIN);
             return Step.NOTHING;
@@ -253,8 +257,8 @@ public final class Restoration {
     }
 
     /** @param from empty for a recovery */
-    private Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
-        return timelineSwitch.replace(database, sealed, from, formerEnd).andThen(state -> end());
+    private Step.Go replace(Existing database, SealResult.Made made, Optional<Source> from, Lsn formerEnd) {
+        return timelineSwitch.replace(database, made, from, formerEnd).andThen(state -> end());
     }
 
     private void end() {

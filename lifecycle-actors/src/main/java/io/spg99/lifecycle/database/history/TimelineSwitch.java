@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -52,11 +53,14 @@ public final class TimelineSwitch {
      *
      * @param from empty for a recovery
      */
-    Step.Go replace(Existing database, Sealed sealed, Optional<Source> from, Lsn formerEnd) {
+    Step.Go replace(Existing database, SealResult.Made made, Optional<Source> from, Lsn formerEnd) {
+        Sealed sealed = made.sealed();
         Instant now = actor.now();
         Measures known = storage.known(database);
-        Replacement replacement = SealPlans.replacement(database.spec(), from, sealed);
-        long inherited = known.live().map(live -> live.own() + live.shared()).orElse(0L);
+        Replacement replacement = SealPlans.replacement(database.spec(), from, made);
+        long inherited = sealed.sharedBytes()
+                .or(() -> known.live().map(live -> live.own() + live.shared()))
+                .orElse(0L);
         Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), inherited));
         int lastGeneration = Math.max(
                 database.nextGeneration() - 1,

@@ -24,7 +24,7 @@ public sealed interface HistoryEvent {
 
     record Archived(Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
 
-    record SealEnded(TimelineId timeline, Outcome<HistoryAnswer.OfSeal> outcome) implements HistoryEvent {}
+    record SealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
     record Collected(
             TimelineId timeline, Instant keptFrom, Duration retention, Lsn snapshotEnd, Outcome<Retained> outcome)

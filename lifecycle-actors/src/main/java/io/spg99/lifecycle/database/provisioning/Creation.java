@@ -12,14 +12,15 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
-import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.TimelineId;
@@ -31,13 +32,15 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Creates a database: first its base image or, for a branch, its seal, and then its timeline on the Safekeepers. Each
- * step is persisted, so an actor that recovers continues with the rest.
+ * Creates a database: first its base image or, for a branch, its seal, and then its timeline on the Safekeepers. The
+ * catalog gets the logins of a sealed timeline in between. An actor that recovers continues with the rest.
  */
 public final class Creation {
 
     /** The most callers that may wait for a creation at the same time: one API request and its repetitions. */
     private static final int MAX_CALLERS = 16;
+
+    private record LoginsPublished() {}
 
     private final DatabaseContext actor;
     private final RetryingRequests requests;
@@ -103,10 +106,13 @@ public final class Creation {
         TimelineId timeline = SealPlans.afterRecovery(
                 database.spec().timeline(), actor.services().recovery());
         Optional<Copy> from = database.spec().from();
-        if (database.base().isPresent()) {
+        if (database.base().isPresent() && hasOtherLogins(database)) {
+            requests.ask(() -> Seals.publishLogins(actor, database).thenApply(done -> new LoginsPublished()));
+        } else if (database.base().isPresent()) {
             quorum.create(database.made());
         } else if (from.isPresent()) {
-            requests.ask(() -> actor.histories().seal(SealPlans.branch(database, timeline, from.get())));
+            Optional<String> parent = Optional.of(from.get().source().databaseId());
+            requests.ask(() -> Seals.make(actor, SealPlans.branch(database, timeline, from.get()), parent));
         } else {
             requests.ask(() -> actor.services().timelines().make(timeline));
         }
@@ -130,10 +136,13 @@ public final class Creation {
                     recovery == 0 ? List.of(BaseMade.of(base, now)) : List.of(begun, BaseMade.of(base, now)),
                     this::onBaseMade);
         }
-        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof HistoryAnswer.SealMade made) {
-            return onSealed(database, made.sealed());
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof SealResult.Made made) {
+            return onSealed(database, made);
         }
-        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof HistoryAnswer.SealRefused refused) {
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof LoginsPublished) {
+            return Step.act(() -> quorum.create(database.made()));
+        }
+        if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof SealResult.Refused refused) {
             String reason = "the branch cannot be created: " + refused.reason();
             answerCallers(new DatabaseReply.Conflict(reason));
             return abandon.apply(reason);
@@ -145,11 +154,14 @@ public final class Creation {
         return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
     }
 
-    private Step.Go onSealed(Existing database, Sealed sealed) {
+    private Step.Go onSealed(Existing database, SealResult.Made made) {
+        Sealed sealed = made.sealed();
         Instant now = actor.now();
         Optional<Instant> at =
                 database.spec().from().flatMap(from -> from.source().at()).or(sealed::lastCommitAt);
-        Measures measures = SealPlans.measures(sealed, now).with(new Measures.Live(sealed.storedBytes(), 0));
+        Measures measures = SealPlans.measures(sealed, now)
+                .with(new Measures.Live(
+                        sealed.storedBytes(), sealed.sharedBytes().orElse(0L)));
         return Step.go(
                 "branched at " + sealed.cut(),
                 this::onBaseMade,
@@ -159,7 +171,8 @@ public final class Creation {
                         Optional.of(sealed.cut()),
                         at,
                         measures,
-                        now),
+                        now,
+                        made.broughtBack()),
                 BaseMade.of(SealPlans.base(sealed), now));
     }
 
@@ -168,12 +181,16 @@ public final class Creation {
         resume(database);
     }
 
-    /** Only a writer can tell the catalog the logins of a branch that has kept its passwords, or of a restore. */
-    private void onCreated(Existing database) {
-        boolean hasOtherLogins = database.timelines().former().isEmpty()
+    /** Returns true for a restore, a reset, and a branch that has kept its passwords. */
+    private static boolean hasOtherLogins(Existing database) {
+        return database.timelines().former().isEmpty()
                 ? database.spec().from().filter(Copy::keepPasswords).isPresent()
                 : database.timelines().former().getLast().replacement().kind() != Replacement.Kind.RECOVERY;
-        if (hasOtherLogins) {
+    }
+
+    /** A writer sends all logins again. That repairs a seal that has not stored them, and a late write of old ones. */
+    private void onCreated(Existing database) {
+        if (hasOtherLogins(database)) {
             demand.deferWake();
         }
         answerCallers(status.accepted(database));

@@ -143,7 +143,9 @@ public final class DatabaseStatus {
                                 .orElse(0L),
                 plan.historyBytes(),
                 restoring,
-                hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()));
+                hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()),
+                plan.liveBytes(),
+                database.timelines().broughtBack());
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

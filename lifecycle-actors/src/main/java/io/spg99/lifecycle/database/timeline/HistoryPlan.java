@@ -113,6 +113,15 @@ public record HistoryPlan(Existing database, Measures known) {
         return known.live().flatMap(live -> storedBytes().map(all -> Math.max(0, all - live.own() - inheritedBytes())));
     }
 
+    /** Returns what the present state takes. A snapshot can be much older than the data, so the WAL since counts. */
+    public Optional<Long> liveBytes() {
+        return database.base().map(base -> {
+            Lsn snapshot = Lsn.max(snapshotEnd(), database.made().timeline().end());
+            Lsn end = Lsn.max(known.walEnd().orElse(snapshot), snapshot);
+            return known.live().map(live -> live.own() + live.shared()).orElse(0L) + end.minus(snapshot);
+        });
+    }
+
     /** The layers that a restored database still shares with its former timelines. */
     private long inheritedBytes() {
         return database.spec().from().isPresent()

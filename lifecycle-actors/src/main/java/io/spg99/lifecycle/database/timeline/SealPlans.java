@@ -4,7 +4,9 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Source;
@@ -15,6 +17,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -26,9 +29,6 @@ public final class SealPlans {
      * the seal. The first part of an LSN then tells the timelines apart.
      */
     private static final long LSN_GAP = 1L << 32;
-
-    /** The journal keeps this many identifiers of prepared transactions; {@code pg_prepared_xacts} has all. */
-    private static final int MOST_PREPARED = 5;
 
     private SealPlans() {}
 
@@ -101,7 +101,8 @@ public final class SealPlans {
     }
 
     /** @param from empty for a recovery */
-    public static Replacement replacement(DatabaseSpec database, Optional<Source> from, Sealed sealed) {
+    public static Replacement replacement(DatabaseSpec database, Optional<Source> from, SealResult.Made made) {
+        Sealed sealed = made.sealed();
         Replacement.Kind kind = from.map(source -> source.databaseId().equals(database.databaseId())
                         ? Replacement.Kind.RESTORE
                         : Replacement.Kind.RESET)
@@ -112,6 +113,7 @@ public final class SealPlans {
                 from.map(Source::databaseName).orElse(database.name()),
                 from.flatMap(Source::at).or(sealed::lastCommitAt),
                 sealed.cut(),
-                sealed.preparedTransactions().stream().limit(MOST_PREPARED).toList());
+                made.broughtBack().map(BroughtBack::preparedTransactions).orElse(List.of()),
+                made.broughtBack());
     }
 }

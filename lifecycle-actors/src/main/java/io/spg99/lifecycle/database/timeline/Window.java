@@ -9,6 +9,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
@@ -34,7 +37,12 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
      * @param first the earliest position at which it can be cut
      * @param end where its archive ends
      */
-    public record Span(Base base, Instant since, Lsn first, Lsn end) {}
+    public record Span(Base base, Instant since, Lsn first, Lsn end) {
+
+        boolean has(Lsn lsn) {
+            return !lsn.isBefore(first) && !lsn.isAfter(end);
+        }
+    }
 
     /** The caller's clock may be ahead by this much when it means the present. */
     private static final Duration CLOCK_SKEW = Duration.ofSeconds(5);
@@ -85,11 +93,42 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
         return spans.getLast().end();
     }
 
-    /** Returns empty if the moment is outside the window. */
+    /** Returns true for the last state of a timeline. That is the present, or the state that undoes a restore. */
+    public boolean isEnd(Lsn lsn) {
+        return spans.stream().anyMatch(span -> span.end().equals(lsn));
+    }
+
+    /**
+     * Applies the retention to the LSNs of the oldest span, and of the span that has {@code lsn}. Object storage keeps
+     * WAL for longer than the retention, and only the commit times in that WAL tell which LSNs are too old.
+     */
+    public CompletionStage<Window> narrowed(TimelineHistories histories, Optional<Lsn> lsn) {
+        CompletionStage<Window> result = CompletableFuture.completedStage(this);
+        for (Span span : spans) {
+            boolean matters =
+                    span.equals(spans.getFirst()) || lsn.filter(span::has).isPresent();
+            if (matters && span.since().isBefore(earliest)) {
+                result = result.thenCombine(
+                        histories.commits(span.base().timeline(), earliest, Optional.empty(), 0),
+                        (window, listed) -> window.narrowed(span, listed.earliest()));
+            }
+        }
+        return result;
+    }
+
+    /** @param lowest the LSN of the span's state at {@link #earliest}, if that is known */
+    public Window narrowed(Span span, Optional<Lsn> lowest) {
+        Lsn first = Lsn.min(Lsn.max(span.first(), lowest.orElse(span.first())), span.end());
+        Span narrow = new Span(span.base(), span.since(), first, span.end());
+        return new Window(
+                spans.stream().map(one -> one.equals(span) ? narrow : one).toList(), earliest, latest);
+    }
+
+    /** Returns empty if the moment is outside the window. An LSN needs a window that was {@link #narrowed}. */
     public Optional<Source> find(DatabaseSpec database, Moment moment) {
         if (moment.lsn().isPresent()) {
             Lsn lsn = moment.lsn().get();
-            return newest(span -> !lsn.isBefore(span.first()) && !lsn.isAfter(span.end()))
+            return newest(span -> span.has(lsn))
                     .map(span -> source(database, span, lsn, Optional.empty(), Optional.empty()));
         }
         Instant time = moment.time().orElse(latest);

@@ -110,6 +110,15 @@ class WindowTest {
     }
 
     @Test
+    void theLiveDataIsTheSnapshotWithItsSharedLayersAndTheWalSince() {
+        Existing database = database(Duration.ZERO);
+        Measures known = database.measures();
+
+        assertEquals(Optional.of(310L), new HistoryPlan(database, known).liveBytes());
+        assertEquals(Optional.of(250_310L), new HistoryPlan(database, known.withWalEnd(END.plus(250_000))).liveBytes());
+    }
+
+    @Test
     void aFormerTimelineIsChargedAsHistoryAndStaysLongEnoughForAnUndo() {
         Existing database = database(Duration.ZERO);
         HistoryPlan plan = new HistoryPlan(database, database.measures());

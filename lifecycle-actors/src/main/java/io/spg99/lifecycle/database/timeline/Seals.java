@@ -1,0 +1,70 @@
+package io.spg99.lifecycle.database.timeline;
+
+import io.spg99.compute.generation.GenerationEvent.Login;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.SealResult;
+import io.spg99.lifecycle.model.BroughtBack;
+import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/**
+ * Has a timeline sealed, and gives the catalog its logins. If the seal has not stored the logins, only the first writer
+ * can send them. Each method can be repeated, and its stages run outside the actor.
+ */
+public final class Seals {
+
+    private Seals() {}
+
+    /** @param loginsOf the id of the database whose logins the new ones are compared with; empty to compare none */
+    public static CompletionStage<SealResult> make(
+            DatabaseContext actor, SealRequest request, Optional<String> loginsOf) {
+        Optional<String> compared = loginsOf.filter(id -> request.contents() != SealRequest.Contents.BRANCH);
+        return actor.histories().seal(request).thenCompose(answer -> switch (answer) {
+            case HistoryAnswer.SealRefused refused ->
+                CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
+            case HistoryAnswer.SealMade made ->
+                compared.map(id -> compare(actor, made.sealed(), id))
+                        .orElseGet(() ->
+                                CompletableFuture.completedStage(result(actor, made.sealed(), List.of(), List.of())));
+        });
+    }
+
+    private static CompletionStage<SealResult> compare(DatabaseContext actor, Sealed sealed, String databaseId) {
+        return actor.services()
+                .timelines()
+                .logins(sealed.base().timeline())
+                .thenCombine(
+                        actor.services().catalog().loginsOf(databaseId),
+                        (after, before) -> result(actor, sealed, before, after.orElse(List.of())));
+    }
+
+    private static SealResult result(DatabaseContext actor, Sealed sealed, List<Login> before, List<RoleLogin> after) {
+        List<RoleLogin> known = before.stream()
+                .map(login -> new RoleLogin(login.role(), login.verifier(), login.validUntil()))
+                .toList();
+        return new SealResult.Made(sealed, BroughtBack.of(known, after, sealed.preparedTransactions(), actor.now()));
+    }
+
+    /**
+     * Replaces the catalog's logins with those of the database's new timeline, on which no writer has run. If they are
+     * not known it removes all, because a role that has to wait does less harm than a password that should not work.
+     */
+    public static CompletionStage<Done> publishLogins(DatabaseContext actor, Existing database) {
+        return actor.services()
+                .timelines()
+                .logins(database.made().timeline().timeline())
+                .thenCompose(logins -> actor.services()
+                        .catalog()
+                        .replaceLogins(
+                                database.spec().databaseId(),
+                                logins.orElse(List.of()).stream().map(Login::of).toList()));
+    }
+}

@@ -454,7 +454,11 @@ class ConsolePagesIT {
         DataTabs shop = new DataTabs(browser, dev.api(), "shop");
         String countRows = "SELECT count(*) || ' sales' FROM " + NASTY_NAME;
         shop.sql("CREATE TABLE " + NASTY_NAME + " AS SELECT generate_series(1, 5000) AS id");
+        long live = dev.api().database("demo", "shop").path("live_bytes").asLong();
+        assertTrue(live > 100_000, "rows that are only in the WAL count as live data: " + live);
+        shop.sql("CREATE USER leaver PASSWORD 'leaked-password'");
         shop.sql("DELETE FROM " + NASTY_NAME);
+        shop.sql("DROP USER leaver");
         dev.api().post("/v2/tenants/demo/dbs/shop/stop", "");
         shop.open("history");
         browser.see(".tabs .state", "Asleep");
@@ -482,6 +486,8 @@ class ConsolePagesIT {
         browser.see("dialog", "You can undo this");
         browser.see("dialog .target", "UTC");
         browser.click("dialog button[type=submit]", "Restore");
+        browser.see("dialog", "can log in again: leaver");
+        browser.click("dialog button", "Done");
         browser.see(".restores li", "Restored to");
         browser.see(".commits li .tag", "undone");
         assertEquals("5000 sales", shop.sql(countRows));

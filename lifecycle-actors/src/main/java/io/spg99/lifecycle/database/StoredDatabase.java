@@ -3,7 +3,6 @@ package io.spg99.lifecycle.database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.wal.Lsn;
@@ -47,7 +46,7 @@ public record StoredDatabase(
      */
     public List<TimelineId> inUse(int recovery) {
         Stream<TimelineId> recovered =
-                timelines.stream().limit(1).map(current -> SealPlans.afterRecovery(current, recovery));
+                timelines.stream().limit(1).map(current -> Timelines.afterRecovery(current, recovery));
         return Stream.of(timelines.stream(), pending.stream(), recovered)
                 .flatMap(ids -> ids)
                 .toList();

@@ -9,9 +9,12 @@ import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -149,5 +152,17 @@ public record Timelines(
             }
         }
         return cut.filter(lsn -> !commit.isBefore(lsn)).isPresent();
+    }
+
+    /**
+     * Returns the id that replaces {@code timeline} after a recovery. The lost platform may have written objects under
+     * the old id that the recovered journal does not know of. Every attempt derives the same id.
+     */
+    public static TimelineId afterRecovery(TimelineId timeline, int recovery) {
+        return recovery == 0
+                ? timeline
+                : new TimelineId(UUID.nameUUIDFromBytes((timeline + "/" + recovery).getBytes(StandardCharsets.US_ASCII))
+                        .toString()
+                        .replace("-", ""));
     }
 }

@@ -9,7 +9,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
-import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Source;
@@ -60,7 +59,7 @@ class StoredDatabaseTest {
 
     @Test
     void givenARecoveredPlatform_whenADatabaseHasNoNewTimelineYet_thenItUsesTheOneThatItWillGet() {
-        TimelineId next = SealPlans.afterRecovery(TIMELINE, 2);
+        TimelineId next = Timelines.afterRecovery(TIMELINE, 2);
         assertEquals(Set.of(TIMELINE, PARENT, next), inUse(2));
 
         finishCreation();

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.provisioning;
 
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
@@ -103,7 +104,7 @@ public final class Creation {
         if (TimelineFacts.needsRecovery(database, actor.services())) {
             return; // The recovery replaces the timeline, and then calls this method.
         }
-        TimelineId timeline = SealPlans.afterRecovery(
+        TimelineId timeline = Timelines.afterRecovery(
                 database.spec().timeline(), actor.services().recovery());
         Optional<Copy> from = database.spec().from();
         if (database.base().isPresent() && hasOtherLogins(database)) {

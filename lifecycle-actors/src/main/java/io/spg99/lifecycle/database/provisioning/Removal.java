@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.TimelineStore;
+import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
@@ -19,7 +20,6 @@ import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
-import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Boot;
@@ -184,7 +184,7 @@ public final class Removal {
         database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
         database.timelines().abandoned().forEach(id -> all.add(new TimelineId(id)));
         if (database.timelines().recovery() < actor.services().recovery()) {
-            all.add(SealPlans.afterRecovery(current, actor.services().recovery()));
+            all.add(Timelines.afterRecovery(current, actor.services().recovery()));
         }
         all.add(current);
         TimelineStore timelines = actor.services().timelines();

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
@@ -15,7 +16,6 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -31,16 +31,6 @@ public final class SealPlans {
     private static final long LSN_GAP = 1L << 32;
 
     private SealPlans() {}
-
-    /**
-     * Returns the id that replaces {@code timeline} after a recovery. The lost platform may have written objects under
-     * the old id that the recovered journal does not know of. Every attempt derives the same id.
-     */
-    public static TimelineId afterRecovery(TimelineId timeline, int recovery) {
-        return recovery == 0
-                ? timeline
-                : id(UUID.nameUUIDFromBytes((timeline + "/" + recovery).getBytes(StandardCharsets.US_ASCII)));
-    }
 
     public static TimelineId id(UUID bits) {
         return new TimelineId(bits.toString().replace("-", ""));
@@ -68,7 +58,7 @@ public final class SealPlans {
     public static SealRequest recovery(Existing database, Measures known, int recovery) {
         Base base = database.made();
         return new SealRequest(
-                afterRecovery(base.timeline().timeline(), recovery),
+                Timelines.afterRecovery(base.timeline().timeline(), recovery),
                 base.image(),
                 base.timeline(),
                 // If the bucket has lost WAL, the database gets what is left, as 'spg99 recover' has reported.

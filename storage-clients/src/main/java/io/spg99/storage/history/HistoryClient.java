@@ -1,6 +1,5 @@
 package io.spg99.storage.history;
 
-import io.spg99.storage.integrity.Inspection;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -38,6 +37,9 @@ public final class HistoryClient implements TimelineHistories {
     public static final Duration ANSWER_TIME = Duration.ofSeconds(2);
 
     private static final Duration SILENCE = ANSWER_TIME.multipliedBy(3);
+
+    /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
+    private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
 
     private final PageserverDirectory pageservers;
     private final Scheduler scheduler;
@@ -103,7 +105,7 @@ public final class HistoryClient implements TimelineHistories {
     /** Verifies or repairs a database, which can take hours. */
     public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
         TimelineId timeline = inspection.timelines().isEmpty()
-                ? inspection.platform()
+                ? ANY_TIMELINE
                 : inspection.timelines().getFirst().id();
         return ask(timeline, HistoryAnswer.Inspected.class, replyTo -> new HistoryCommand.Inspect(inspection, replyTo))
                 .thenApply(HistoryAnswer.Inspected::report);

@@ -1,7 +1,6 @@
 package io.spg99.storage.history;
 
 import io.spg99.storage.StorageMessage;
-import io.spg99.storage.integrity.Inspection;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;

@@ -90,7 +90,7 @@ public record Damage(
     }
 
     private static List<String> first(List<String> names) {
-        return names.size() <= MOST_NAMES
+        return names.size() <= MOST_NAMES + 1
                 ? names
                 : Stream.concat(
                                 names.stream().limit(MOST_NAMES),

@@ -2,6 +2,7 @@ package io.spg99.storage.integrity;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The result of a verification or a repair.
@@ -22,6 +23,16 @@ public record IntegrityReport(long objects, long bytes, int damaged, List<Damage
 
     public static IntegrityReport of(long objects, long bytes, List<Damage> damage, List<Damage> repaired) {
         return new IntegrityReport(objects, bytes, damage.size(), worst(damage), worst(repaired));
+    }
+
+    /** Returns this report with further objects that are damaged, or that were repaired. */
+    public IntegrityReport and(List<Damage> moreDamage, List<Damage> moreRepaired) {
+        return new IntegrityReport(
+                objects,
+                bytes,
+                damaged + moreDamage.size(),
+                worst(Stream.concat(damage.stream(), moreDamage.stream()).toList()),
+                worst(Stream.concat(repaired.stream(), moreRepaired.stream()).toList()));
     }
 
     private static List<Damage> worst(List<Damage> all) {

@@ -25,6 +25,11 @@ public abstract class ForwardingObjectStore implements ObjectStore {
     }
 
     @Override
+    public void replace(String key, Path content) throws IOException {
+        next.replace(key, content);
+    }
+
+    @Override
     public InputStream open(String key) throws IOException {
         return next.open(key);
     }

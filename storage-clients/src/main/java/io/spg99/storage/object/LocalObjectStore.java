@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Object storage in a local directory. An object is written and synced under a temporary name and then linked to its
- * own, which fails if that exists: no reader ever sees a part of an object, no writer ever replaces one. What a killed
+ * own, which fails if that exists: no reader ever sees a part of an object, only a repair replaces one. What a killed
  * process was writing is found by its lock, which went with the process, and removed by the next one.
  */
 public final class LocalObjectStore implements ObjectStore {
@@ -81,8 +82,17 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public boolean putIfAbsent(String key, Path content) throws IOException {
+        return put(key, content, false);
+    }
+
+    @Override
+    public void replace(String key, Path content) throws IOException {
+        put(key, content, true);
+    }
+
+    private boolean put(String key, Path content, boolean replaces) throws IOException {
         try (FileChannel from = FileChannel.open(content, StandardOpenOption.READ)) {
-            return put(key, to -> {
+            return put(key, replaces, to -> {
                 long copied = 0;
                 while (copied < from.size()) {
                     copied += from.transferTo(copied, from.size() - copied, to);
@@ -93,7 +103,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public boolean putIfAbsent(String key, byte[] content) throws IOException {
-        return put(key, to -> {
+        return put(key, false, to -> {
             ByteBuffer bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {
                 to.write(bytes);
@@ -101,10 +111,10 @@ public final class LocalObjectStore implements ObjectStore {
         });
     }
 
-    private boolean put(String key, TemporaryWriter writer) throws IOException {
+    private boolean put(String key, boolean replaces, TemporaryWriter writer) throws IOException {
         Path target = path(key);
         Path directory = parent(target);
-        if (Files.exists(target)) {
+        if (!replaces && Files.exists(target)) {
             syncUnlessRemoved(directory);
             return false;
         }
@@ -113,18 +123,21 @@ public final class LocalObjectStore implements ObjectStore {
             channel.lock();
             writer.write(channel);
             channel.force(true);
-            return publish(target, directory, file);
+            return publish(target, directory, file, replaces);
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
     /** A directory may be removed, being empty, between its making and its use: then once more. */
-    private static boolean publish(Path target, Path directory, Path file) throws IOException {
+    private static boolean publish(Path target, Path directory, Path file, boolean replaces) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 DurableFiles.createDirectories(directory);
-                boolean created = link(target, file);
+                if (replaces) {
+                    Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
+                }
+                boolean created = replaces || link(target, file);
                 // Also when somebody else was first: what we say exists must be durable.
                 DurableFiles.syncDirectory(directory);
                 return created;

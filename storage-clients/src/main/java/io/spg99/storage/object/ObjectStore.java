@@ -29,6 +29,15 @@ public interface ObjectStore {
     boolean putIfAbsent(String key, byte[] content) throws IOException;
 
     /**
+     * Stores a file's content in place of a damaged or missing object. Only a repair does that. The stores over a
+     * directory and over S3 replace the object in one step.
+     */
+    default void replace(String key, Path content) throws IOException {
+        delete(key);
+        putIfAbsent(key, content);
+    }
+
+    /**
      * Opens an object for reading.
      *
      * @throws java.io.FileNotFoundException if there is none of that name

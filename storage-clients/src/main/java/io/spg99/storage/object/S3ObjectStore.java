@@ -221,6 +221,23 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         return put(name(key), Upload.of(content));
     }
 
+    /** One request can store 5 GB, and a layer has 256 MB at most. */
+    @Override
+    public void replace(String key, Path content) throws IOException {
+        String name = name(key);
+        try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
+            Upload upload = Upload.of(file, 0, file.length());
+            sender.putObject(
+                    request -> request.bucket(bucket)
+                            .key(name)
+                            .contentMD5(upload.md5())
+                            .overrideConfiguration(limits -> limit(limits, upload.length())),
+                    upload.body());
+        } catch (SdkException e) {
+            throw failed("written", name, e);
+        }
+    }
+
     private boolean put(String name, Upload content) throws IOException {
         return putUnlessThere(
                 name,

@@ -75,6 +75,11 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
 
     /** Returns the object's size, or zero if it was there already. */
     long put(ArchivedWal wal, WalSupplier supplier) throws IOException {
+        byte[] content = encode(wal, supplier);
+        return store.putIfAbsent(wal.key(), content) ? content.length : 0;
+    }
+
+    static byte[] encode(ArchivedWal wal, WalSupplier supplier) throws IOException {
         boolean raw = wal.kind() == Kind.RAW_SEGMENT;
         ByteArrayOutputStream content = new ByteArrayOutputStream(raw ? wal.length() : wal.length() / 4);
         Lsn[] next = {wal.from()};
@@ -85,7 +90,7 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
             });
         }
         requireAt(wal, wal.to(), next[0]);
-        return store.putIfAbsent(wal.key(), content.toByteArray()) ? content.size() : 0;
+        return content.toByteArray();
     }
 
     private static OutputStream compress(OutputStream to) throws IOException {
@@ -118,7 +123,8 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
                 }
             }
         } catch (ZstdIOException | EOFException e) {
-            throw new IOException("archived WAL is damaged: object=" + wal.key() + " reason=" + e.getMessage(), e);
+            throw new DamagedWalException(
+                    "archived WAL is damaged: object=" + wal.key() + " reason=" + e.getMessage(), e);
         }
         return part;
     }
@@ -139,7 +145,7 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
             String content = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
             return WalFiles.parseHistory(content, base.start(), generation);
         } catch (IllegalArgumentException e) {
-            throw new IOException("an archived history file is damaged: object=" + key, e);
+            throw new DamagedWalException("an archived history file is damaged: object=" + key, e);
         }
     }
 

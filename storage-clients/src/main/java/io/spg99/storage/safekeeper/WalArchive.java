@@ -75,12 +75,17 @@ public final class WalArchive {
 
     /** Returns the end of the WAL that follows {@link #begin} without a gap. The base's first WAL counts as stored. */
     public End end(TimelineBase base) throws IOException {
+        return end(base, base.end());
+    }
+
+    /** Like {@link #end(TimelineBase)}, but a gap before {@code from} does not count. */
+    public End end(TimelineBase base, Lsn from) throws IOException {
         for (int attempt = 1; ; attempt++) {
             ArchiveListing listing = listWithLineage();
             try {
                 WalHistory history =
                         listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
-                Lsn end = listing.endFrom(history, Lsn.max(base.end(), listing.deletedBefore()));
+                Lsn end = listing.endFrom(history, Lsn.max(Lsn.max(base.end(), from), listing.deletedBefore()));
                 return new End(history.upTo(end), end);
             } catch (FileNotFoundException e) {
                 // The history file of a newer generation has replaced it since the listing.
@@ -115,14 +120,14 @@ public final class WalArchive {
      * Reads {@code [from, to)} from object storage alone.
      *
      * @param history the lineage at least up to {@code to}
-     * @throws FileNotFoundException at a gap; the sink has got the WAL before it
+     * @throws MissingWalException at a gap; the sink has got the WAL before it
      */
     public void read(TimelineBase base, WalHistory history, Lsn from, Lsn to, WalSink sink) throws IOException {
         ArchiveReader reader = new ArchiveReader(objects, history, from, to, sink);
         reader.readFirstWal(base);
         reader.readArchived();
         if (!reader.isDone()) {
-            throw new FileNotFoundException("the archive lacks WAL: timeline=" + layout.timeline() + " missing_from="
+            throw new MissingWalException("the archive lacks WAL: timeline=" + layout.timeline() + " missing_from="
                     + reader.next() + " wanted=" + from + ".." + to);
         }
     }

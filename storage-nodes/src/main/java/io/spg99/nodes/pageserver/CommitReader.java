@@ -5,6 +5,7 @@ import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
@@ -61,7 +62,7 @@ public final class CommitReader {
         Lsn below = before.orElse(LAST_POSITION);
         WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize());
         Parallel.Both<WalArchive.End, Stored> found =
-                Parallel.both(() -> archive.end(base), () -> stored(base.timeline(), since, below, limit));
+                Parallel.both(() -> ArchiveEnd.of(objects, base), () -> stored(base.timeline(), since, below, limit));
         Lsn end = found.first().end();
         CommitCollector.Collected recent =
                 walkOf(base.timeline()).advance(base, archive, found.second().newestManifest(), found.first());

@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.commit.CutFinder;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
@@ -89,7 +90,10 @@ final class EarliestCuts {
         Found run(Optional<Found> last) throws IOException {
             Lsn start = start();
             Found from = last.filter(found -> !found.walked().isBefore(start)).orElse(Found.startingAt(start));
-            return walk(from, archive.end(base));
+            return walk(
+                    from,
+                    ArchiveEnd.pastGaps(
+                            archive, base, new SnapshotStore(objects, base.timeline()), archive.end(base), manifests));
         }
 
         /** Returns the end of the newest manifest that lacks the commit in question, or else the oldest position. */

@@ -1,10 +1,10 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.integrity.Inspection;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;

@@ -5,12 +5,15 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.ArchiveWriter;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WalSupplier;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -18,6 +21,7 @@ import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
@@ -79,10 +83,34 @@ public final class WalUploader {
      */
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
         WalArchive archive = archiveOf(base);
-        archive(base, history, base.start(), end, (from, to, sink) -> {
-            WalFetch fetch = new WalFetch(base.timeline(), identity, "archiver");
-            archive.fetch(fetch, sources, history, from, to, sink);
-        });
+        WalSupplier wal = (from, to, sink) -> archive.fetch(fetch(base), sources, history, from, to, sink);
+        timeline(base).served = Optional.of(
+                new Served(history, (from, to, sink) -> fetch(base).fetch(sources, history, from, to, sink)));
+        try {
+            archive(base, history, base.start(), end, wal);
+        } catch (ReplicationException e) {
+            // An object that was lost before the newest snapshot cannot be fetched again, and must not stop later WAL.
+            Lsn needed = new SnapshotStore(objects, base.timeline())
+                    .newest()
+                    .map(Manifest::walStart)
+                    .orElse(Lsn.ZERO);
+            if (!archive.end(base).end().isBefore(needed)) {
+                throw e;
+            }
+            archive(base, history, needed, end, wal);
+        }
+    }
+
+    private WalFetch fetch(TimelineBase base) {
+        return new WalFetch(base.timeline(), identity, "archiver");
+    }
+
+    /** The lineage of a timeline, and the WAL that its Safekeepers still have. */
+    public record Served(WalHistory history, WalSupplier wal) {}
+
+    /** Returns where the last call for this timeline got its WAL. It is empty if this node has had none. */
+    public synchronized Optional<Served> served(TimelineId id) {
+        return Optional.ofNullable(timelines.get(id)).flatMap(timeline -> timeline.served);
     }
 
     /** Archives WAL that the caller has, from the start of a segment on. */
@@ -129,6 +157,7 @@ public final class WalUploader {
 
         private final AtomicLong growth = new AtomicLong();
         private final ArchiveWriter writer;
+        private volatile Optional<Served> served = Optional.empty();
 
         Timeline(TimelineBase base) {
             writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this);

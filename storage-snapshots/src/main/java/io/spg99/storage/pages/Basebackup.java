@@ -70,7 +70,7 @@ public final class Basebackup {
     }
 
     /** Returns a whole object, which the caller must not change. */
-    Optional<byte[]> object(String key) {
+    public Optional<byte[]> object(String key) {
         return Optional.ofNullable(objects.get(key));
     }
 

@@ -6,6 +6,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -70,7 +71,7 @@ final class DeletedTimelines {
     private boolean isNeeded(TimelineId timeline, String key, Pins.Pinned pinned) {
         SnapshotStore store = new SnapshotStore(objects, timeline);
         if (store.owns(key)) {
-            return pinned.damaged() || pinned.pin().objects().contains(key);
+            return pinned.damaged() || pinned.pin().objects().contains(TableObject.originalKey(key));
         }
         if (key.startsWith(store.manifests()) || key.startsWith(store.copies())) {
             return false;

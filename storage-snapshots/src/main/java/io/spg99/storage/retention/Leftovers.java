@@ -10,6 +10,7 @@ import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -144,7 +145,7 @@ final class Leftovers {
 
     private void checkLayersAndPins(TimelineId timeline) throws IOException {
         objects.list(new SnapshotStore(objects, timeline).layers()).stream()
-                .filter(key -> !named.contains(key))
+                .filter(key -> !named.contains(TableObject.originalKey(key)))
                 .forEach(key -> report(timeline, key));
         Pins.Pinned pinned = pins.on(timeline, parallel);
         pinned.strayLimits().forEach(key -> report(timeline, key));

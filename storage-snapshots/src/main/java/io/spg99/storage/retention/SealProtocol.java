@@ -5,6 +5,8 @@ import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.safekeeper.DamagedWalException;
+import io.spg99.storage.safekeeper.MissingWalException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
@@ -116,13 +118,11 @@ public final class SealProtocol {
         return origin.get().sealed();
     }
 
-    private WalArchive.End upToCut(WalArchive.End archived) throws SealRefusedException {
+    private WalArchive.End upToCut(WalArchive.End firstGap, List<String> names) throws IOException {
         SealRequest.Cut cut = request.cut();
+        WalArchive.End archived = ArchiveEnd.pastGaps(archive, source, sourceSnapshots, firstGap, names);
         if (archived.end().isBefore(cut.archived())) {
-            throw new SealRefusedException(
-                    "the history in object storage ends at " + archived.end() + ", before " + cut.archived()
-                            + "; choose an earlier moment",
-                    false);
+            throw damaged("the history in object storage ends at " + archived.end() + ", before " + cut.archived());
         }
         Lsn limit = Lsn.min(archived.end(), cut.lsn().orElse(archived.end()));
         if (limit.isBefore(source.end())) {
@@ -138,7 +138,7 @@ public final class SealProtocol {
         for (int choice = 0; choice < MOST_CHOICES; choice++) {
             // Finding the archive's end takes several round trips, and a manifest is rarely beyond it.
             Optional<Manifest> start = choose(names, request.cut().lsn());
-            WalArchive.End wal = upToCut(Blocking.await(archived));
+            WalArchive.End wal = upToCut(Blocking.await(archived), names);
             if (start.isPresent() && start.get().end().isAfter(wal.end())) {
                 start = choose(names, Optional.of(wal.end()));
             }
@@ -156,7 +156,7 @@ public final class SealProtocol {
             archived = start(() -> archive.end(source));
             if (start.isEmpty()
                     && names.equals(before)
-                    && upToCut(Blocking.await(archived)).end().equals(wal.end())) {
+                    && upToCut(Blocking.await(archived), names).end().equals(wal.end())) {
                 throw notInHistory();
             }
         }
@@ -211,7 +211,9 @@ public final class SealProtocol {
                 return Optional.empty();
             }
             pins.unpin(child, source.timeline(), attempt);
-            throw e;
+            throw e instanceof MissingWalException || e instanceof DamagedWalException
+                    ? damaged(String.valueOf(e.getMessage()))
+                    : e;
         }
         if (Blocking.await(pin) != Pins.Outcome.PINNED) {
             deleteLayers(made);
@@ -302,6 +304,13 @@ public final class SealProtocol {
         // An origin no longer needs its source, so the next attempt can finish it.
         boolean lost = pins.isDeleted(source.timeline()) && !objects.exists(Origin.key(child));
         return lost ? sourceDeleted() : failure;
+    }
+
+    private static SealRefusedException damaged(String what) {
+        return new SealRefusedException(
+                "the database's history is damaged (%s); 'spg99 db verify' shows which moments are affected"
+                        .formatted(what),
+                false);
     }
 
     private static SealRefusedException sourceDeleted() {

@@ -79,6 +79,14 @@ public final class CommitSummaries {
         snapshots.put(summaries + manifestName, CommitCodec.encode(summary));
     }
 
+    public String summaryPrefix() {
+        return summaries;
+    }
+
+    public String notablePrefix() {
+        return notable;
+    }
+
     /** Returns a manifest's summary, or empty if it has none. */
     public Optional<CommitSummary> read(String manifestName) throws IOException {
         return read(summaries + manifestName, CommitCodec::decodeSummary);

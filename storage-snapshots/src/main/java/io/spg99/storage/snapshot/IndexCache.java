@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * The decoded layer indexes and run tables of a node, for all its timelines and snapshots. They come from immutable
- * objects, so an entry is never stale. The least recently used entries are dropped first. The class is thread-safe, and
+ * The decoded layer indexes and run tables of a node, for all its timelines and snapshots. Only a repair
+ * replaces an object, and a reader notices that by a checksum. The least recently used entries are dropped first. The class is thread-safe, and
  * holds no lock while it reads object storage.
  */
 public final class IndexCache {
@@ -140,6 +140,12 @@ public final class IndexCache {
             found.put(source, entry);
             put(source, entry);
         }
+    }
+
+    synchronized void replace(Source<?> source, Entry entry) {
+        Entry old = entries.remove(source);
+        bytes -= old == null ? 0 : old.heapBytes() + OVERHEAD;
+        put(source, entry);
     }
 
     synchronized void put(Source<?> source, Entry entry) {

@@ -56,10 +56,10 @@ final class LayerIndex implements IndexCache.Entry {
         offsets = new long[groups + 1];
         checksums = new int[groups];
         offsets[0] = LayerFormat.HEADER;
-        long longest = Zstd.compressBound(LayerFormat.GROUP * Blocks.SIZE);
+
         for (int i = 0; i < groups; i++) {
             int length = in.getInt();
-            if (length < 0 || length > longest) {
+            if (length < 0 || length > LayerFormat.LONGEST_GROUP) {
                 throw new CorruptSnapshotException(key, "group=" + i + " length=" + length);
             }
             offsets[i + 1] = offsets[i] + length;
@@ -79,6 +79,12 @@ final class LayerIndex implements IndexCache.Entry {
     /** The stored bytes of the groups {@code first} to {@code last}, both included. */
     ObjectRange range(int first, int last) {
         return new ObjectRange(key, offsets[first], Math.toIntExact(offsets[last + 1] - offsets[first]));
+    }
+
+    /** Returns whether these are the stored bytes of a group. */
+    boolean matches(int group, byte[] stored) {
+        return stored.length == range(group, group).length()
+                && LayerFormat.crc(stored, 0, stored.length) == checksums[group];
     }
 
     /**

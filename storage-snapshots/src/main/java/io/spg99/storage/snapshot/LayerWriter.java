@@ -8,18 +8,17 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.zip.CRC32C;
 
 /** Writes one layer to a stream, block by block. For one thread. */
 final class LayerWriter implements Closeable {
 
     /** Blocks are compressed while a redo worker's result is waited for: fast rather than small. */
-    private static final int LEVEL = 1;
+    static final int LEVEL = 1;
 
     private final OutputStream out;
     private final byte[] header;
     private final byte[] group = new byte[LayerFormat.GROUP * Blocks.SIZE];
-    private final byte[] compressed = new byte[(int) Zstd.compressBound(LayerFormat.GROUP * Blocks.SIZE)];
+    private final byte[] compressed = new byte[LayerFormat.LONGEST_GROUP];
     private final ByteArrayOutputStream index = new ByteArrayOutputStream();
     private int blocks;
     private long written;
@@ -56,16 +55,9 @@ final class LayerWriter implements Closeable {
             writeGroup(rest);
         }
         byte[] entries = index.toByteArray();
-        ByteBuffer footer = ByteBuffer.allocate(LayerFormat.FOOTER).order(ByteOrder.LITTLE_ENDIAN);
-        footer.putInt(blocks).putInt(LayerFormat.groups(blocks));
-        CRC32C crc = new CRC32C();
-        crc.update(header);
-        crc.update(entries);
-        crc.update(footer.array(), 0, footer.position());
-        footer.putInt((int) crc.getValue()).putInt(LayerFormat.MAGIC);
         out.write(entries);
-        out.write(footer.array());
-        written += entries.length + footer.capacity();
+        out.write(LayerFormat.footer(header, entries, blocks));
+        written += entries.length + LayerFormat.FOOTER;
     }
 
     /** Bytes written. */

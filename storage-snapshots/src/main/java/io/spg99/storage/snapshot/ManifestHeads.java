@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  *
  * <p>The name of a manifest that was withdrawn can be used again. A manifest gets its copy only when it can no longer
- * be withdrawn, so only manifests with a copy are remembered.
+ * be withdrawn, so only manifests with a copy are remembered. The newest one is not, because a repair may make it
+ * again from other layers.
  */
 public final class ManifestHeads {
 
@@ -103,7 +104,7 @@ public final class ManifestHeads {
                 return new Found(name, true, known);
             }
             Found found = read(store, name, shared);
-            if (found.head().isPresent() && confirmed.contains(name)) {
+            if (found.head().isPresent() && confirmed.contains(name) && !name.equals(names.getLast())) {
                 remember(key, found.head().get());
             }
             return found;

@@ -56,6 +56,15 @@ final class OpenLayers {
         return found;
     }
 
+    /** Reads an index past all caches, and keeps it instead of the known one. Blocks. */
+    LayerIndex reloadIndex(int number) throws IOException {
+        LayerIndex.Source source = store.indexOf(layers.get(number));
+        LayerIndex index = source.decode(store.objects().reread(source.range()));
+        store.indexes().replace(source, index);
+        oversized.replace(number, index);
+        return index;
+    }
+
     synchronized byte @Nullable [] cachedGroup(int layer, int group) {
         return groups.get(key(layer, group));
     }

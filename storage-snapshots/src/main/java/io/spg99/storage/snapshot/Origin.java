@@ -96,7 +96,12 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
                 .orElseThrow(() -> new FileNotFoundException("the origin was just deleted: timeline=" + timeline));
     }
 
-    byte[] encode() {
+    /** Returns the first manifest as it is stored under its own name. */
+    public byte[] encodeFirst() {
+        return ManifestCodec.encode(first);
+    }
+
+    public byte[] encode() {
         BodyWriter out = new BodyWriter();
         out.text(source.value());
         write(out, madeAt);

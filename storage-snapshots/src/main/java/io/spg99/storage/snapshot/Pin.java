@@ -43,7 +43,7 @@ public record Pin(Set<String> objects, Optional<Lsn> walFrom) {
                 walFrom.map(from -> Lsn.min(from, other.walFrom.orElse(from))).or(other::walFrom));
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         BodyWriter out = new BodyWriter();
         out.number(walFrom.isPresent() ? 1 : 0);
         walFrom.ifPresent(from -> out.fixed(from.value()));

@@ -255,6 +255,15 @@ public final class Pins {
         }
     }
 
+    /**
+     * Makes the pin of a child whose seal has ended keep these objects, after a part of the pin was lost. The pin of a
+     * seal goes first, because a collector deletes a limit without one.
+     */
+    public void restore(TimelineId child, TimelineId parent, Set<String> needed) throws IOException {
+        put(child, parent, 0, new Pin(needed, Optional.empty()));
+        limit(child, parent, needed);
+    }
+
     /** Returns the timelines on which the child may have a pin: none for a timeline that no seal has made. */
     public List<TimelineId> parentsOf(TimelineId child) throws IOException {
         return timelines(links(child));

@@ -144,9 +144,18 @@ final class ScatteredRead {
             stretch.index().decompress(group, stored, stretch.range().offset(), into);
         } catch (CorruptSnapshotException e) {
             // The damage may be in a cache or on the way, and not in the object.
-            ObjectRange again = stretch.index().range(group, group);
-            stretch.index().decompress(group, objects.reread(again), again.offset(), into);
+            try {
+                reread(stretch.index(), group, into);
+            } catch (CorruptSnapshotException again) {
+                // A repair may have replaced the layer by one with the same blocks and another index.
+                reread(layers.reloadIndex(stretch.layer()), group, into);
+            }
         }
+    }
+
+    private void reread(LayerIndex index, int group, byte[] into) throws IOException {
+        ObjectRange range = index.range(group, group);
+        index.decompress(group, objects.reread(range), range.offset(), into);
     }
 
     private void copy(byte[] group, Part part) {

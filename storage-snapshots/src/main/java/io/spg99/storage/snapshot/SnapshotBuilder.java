@@ -3,6 +3,8 @@ package io.spg99.storage.snapshot;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.snapshot.SnapshotFile.Run;
 import io.spg99.storage.wal.Lsn;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -109,7 +111,7 @@ public final class SnapshotBuilder {
         }
         try {
             return build(true);
-        } catch (CorruptSnapshotException e) {
+        } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
             // Commits would soon wait if damage in blocks that nobody changes stopped all snapshots.
             LOG.error(
                     "trying the snapshot without compaction: timeline={} reason={}", store.timeline(), e.getMessage());
@@ -212,7 +214,7 @@ public final class SnapshotBuilder {
                 subtract(runs.all(), used);
                 manifest.release(dropped.get(i), runs);
             });
-        } catch (CorruptSnapshotException e) {
+        } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
             LOG.warn("compaction still counts the blocks of dropped files as used: {}", e.getMessage());
         }
     }

@@ -159,8 +159,9 @@ public final class SnapshotRetention {
                 needed.manifests().readable().stream().map(Head::madeAtMillis).toList();
         List<String> unused = new ArrayList<>(needed.pinned().strayLimits());
         for (String key : layers) {
-            String name = key.substring(store.layers().length());
-            if (Layer.isName(name) && !named.contains(key) && isAbandoned(name, snapshotTimes, next)) {
+            String original = TableObject.originalKey(key);
+            String name = original.substring(store.layers().length());
+            if (Layer.isName(name) && !named.contains(original) && isAbandoned(name, snapshotTimes, next)) {
                 unused.add(key);
             }
         }

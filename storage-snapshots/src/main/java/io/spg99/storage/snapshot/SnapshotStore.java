@@ -392,7 +392,8 @@ public final class SnapshotStore {
     /** As {@link #putLayer}. */
     void putTables(String name, byte[] content) throws IOException {
         objects.putIfAbsent(layerKey(name), content);
-        addedBytes.addAndGet(content.length);
+        objects.putIfAbsent(TableObject.copyKey(layerKey(name)), content);
+        addedBytes.addAndGet(2L * content.length);
     }
 
     boolean put(String key, byte[] content) throws IOException {
@@ -402,7 +403,11 @@ public final class SnapshotStore {
     }
 
     public static String name(Manifest manifest) {
-        return "%016X-%08X".formatted(manifest.end().value(), manifest.generation());
+        return name(manifest.end(), manifest.generation());
+    }
+
+    public static String name(Lsn end, int generation) {
+        return "%016X-%08X".formatted(end.value(), generation);
     }
 
     public String manifests() {

@@ -15,6 +15,18 @@ public record TableObject(String name, int bytes, Optional<TimelineId> owner) {
     static final int VERSION = 1;
     static final int HEADER = 8;
 
+    private static final String COPY = ".copy";
+
+    /** Only a repair reads the copy. Programs of format 3 wrote none. */
+    public static String copyKey(String key) {
+        return key + COPY;
+    }
+
+    /** Returns the key of the object that decides whether this one is kept: its original, or else itself. */
+    public static String originalKey(String key) {
+        return key.endsWith(COPY) ? key.substring(0, key.length() - COPY.length()) : key;
+    }
+
     public TableObject {
         if (!Layer.isName(name) || bytes < HEADER) {
             throw new IllegalArgumentException("not an object of run tables: name=" + name + " bytes=" + bytes);

@@ -218,6 +218,10 @@ class RunTablesTest {
         Set<StoredObject> needed = new HashSet<>();
         for (String name : store.names()) {
             needed.addAll(store.objectsOf(store.read(name)));
+            store.read(name)
+                    .tableObjects()
+                    .forEach(tables -> needed.add(
+                            new StoredObject(TableObject.copyKey(store.layerKey(tables.name())), tables.bytes())));
         }
         assertEquals(
                 needed.stream().map(StoredObject::key).collect(Collectors.toSet()),

@@ -9,6 +9,7 @@ import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -252,6 +253,28 @@ public final class PageCache extends ForwardingObjectStore {
                 return;
             }
         }
+    }
+
+    @Override
+    public void replace(String key, Path content) throws IOException {
+        bucket.replace(key, content);
+        if (PageKeys.isServed(key)) {
+            cache.removeObject(key);
+        }
+    }
+
+    /** Reads from the cache alone. The result ends before the first byte that the cache lacks. */
+    public byte[] readCachedOnly(ObjectRange range) {
+        ByteArrayOutputStream found = new ByteArrayOutputStream();
+        for (Chunk chunk : Chunk.of(range)) {
+            byte[] content = cache.read(chunk).orElse(new byte[0]);
+            int from = Math.clamp(range.offset() - chunk.start(), 0, content.length);
+            found.write(content, from, Math.clamp(range.end() - chunk.start(), from, content.length) - from);
+            if (content.length < Chunk.SIZE) {
+                break;
+            }
+        }
+        return found.toByteArray();
     }
 
     @Override

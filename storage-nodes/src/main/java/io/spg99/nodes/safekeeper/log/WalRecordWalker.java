@@ -122,7 +122,7 @@ public final class WalRecordWalker {
     /**
      * Begins at the start of a segment, in the middle of a record perhaps: of that nothing can be checked but the pages it is in.
      */
-    static WalRecordWalker fromSegment(long systemIdentifier, int segmentSize, WalHistory history, Lsn start) {
+    public static WalRecordWalker fromSegment(long systemIdentifier, int segmentSize, WalHistory history, Lsn start) {
         WalRecordWalker walker = new WalRecordWalker(systemIdentifier, segmentSize, history, start, Lsn.ZERO);
         walker.mayContinue = true;
         return walker;

@@ -1,7 +1,6 @@
-package io.spg99.storage.integrity;
+package io.spg99.storage.history;
 
-import io.spg99.storage.history.TimelineOwner;
-import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.integrity.StoredTimeline;
 import java.util.List;
 import java.util.Locale;
 
@@ -10,9 +9,8 @@ import java.util.Locale;
  *
  * @param timelines the current one first, and then the former ones. The list is empty for the system database, whose
  *     timeline is not in the journal
- * @param platform the ID under which object storage has the system database
  */
-public record Inspection(Mode mode, TimelineOwner owner, List<StoredTimeline> timelines, TimelineId platform) {
+public record Inspection(Mode mode, TimelineOwner owner, List<StoredTimeline> timelines) {
 
     public enum Mode {
         /** Reads every object at a limited rate. */

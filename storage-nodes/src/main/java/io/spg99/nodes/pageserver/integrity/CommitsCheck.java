@@ -1,0 +1,115 @@
+package io.spg99.nodes.pageserver.integrity;
+
+import io.spg99.nodes.pageserver.commit.CommitCollector;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.Damage.Effect;
+import io.spg99.storage.integrity.Damage.Kind;
+import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.safekeeper.DamagedWalException;
+import io.spg99.storage.safekeeper.MissingWalException;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Checks the commit summaries and the lists of notable commits of one timeline. */
+final class CommitsCheck {
+
+    private final Pass pass;
+    private final StoredTimeline timeline;
+    private final List<ManifestHeads.Head> manifests;
+    private final CommitSummaries commits;
+
+    CommitsCheck(Pass pass, StoredTimeline timeline, List<ManifestHeads.Head> manifests) {
+        this.pass = pass;
+        this.timeline = timeline;
+        this.manifests = manifests;
+        this.commits = new CommitSummaries(pass.bucket(), timeline.id());
+    }
+
+    void run() throws IOException {
+        SnapshotStore store = new SnapshotStore(pass.bucket(), timeline.id());
+        NavigableSet<String> summaries = new TreeSet<>(store.namesBelow(commits.summaryPrefix()));
+        Parallel.map(manifests, Pass.PARALLEL, head -> {
+            String key = commits.summaryPrefix() + head.name();
+            if (summaries.contains(head.name()) || hadSummary(head, summaries)) {
+                pass.check(key, ObjectFormats.SUMMARY).ifPresent(problem -> report(key, problem));
+            }
+            return key;
+        });
+        Parallel.map(store.namesBelow(commits.notablePrefix()), Pass.PARALLEL, name -> {
+            String key = commits.notablePrefix() + name;
+            pass.checkIfPresent(key, ObjectFormats.NOTABLE).ifPresent(problem -> report(key, problem));
+            return key;
+        });
+    }
+
+    /** Programs before format 3 wrote no summaries. The summary that follows such a manifest says so. */
+    private boolean hadSummary(ManifestHeads.Head head, NavigableSet<String> summaries) throws IOException {
+        String later = summaries.higher(head.name());
+        if (later != null
+                && commits.read(later)
+                        .filter(summary -> summary.unseenUpTo().equals(Instant.EPOCH))
+                        .isPresent()) {
+            return true;
+        }
+        return (later == null && !summaries.isEmpty())
+                || head.end().equals(timeline.base().end());
+    }
+
+    private void report(String key, String problem) {
+        pass.report(Damage.of(key, Kind.COMMITS, problem, Effect.NONE), tools -> rebuild(tools, key));
+    }
+
+    private String rebuild(RepairTools tools, String key) throws IOException {
+        String name = Pass.nameOf(key);
+        Optional<CommitCollector.Collected> found = collect(SnapshotStore.endOf(name));
+        tools.objects().delete(key);
+        if (found.isPresent()) {
+            commits.put(name, found.get().summary(), found.get().notable());
+            return "rebuilt from the WAL";
+        }
+        // Without its summary, a manifest tells only the time at which it was made.
+        Optional<CommitSummary> estimate = commits.of(name);
+        if (estimate.isPresent()) {
+            commits.put(name, estimate.get(), List.of());
+        }
+        return "its WAL is gone, so the history no longer lists these commits or their times";
+    }
+
+    /** Reads the commits since the manifest before. The result is empty if their WAL is gone. */
+    private Optional<CommitCollector.Collected> collect(Lsn end) throws IOException {
+        TimelineBase base = timeline.base();
+        Optional<ManifestHeads.Head> before = manifests.reversed().stream()
+                .filter(head -> head.end().isBefore(end))
+                .findFirst();
+        if (before.isEmpty() && !new Pins(pass.bucket()).beginsOnImage(timeline.id())) {
+            return Optional.empty();
+        }
+        Lsn from = before.map(ManifestHeads.Head::end).orElse(base.end());
+        CommitSummary summary =
+                before.isPresent() ? commits.of(before.get().name()).orElse(CommitSummary.NONE) : CommitSummary.NONE;
+        WalArchive archive = new WalArchive(pass.bucket(), timeline.id(), base.segmentSize());
+        WalHistory lineage = archive.end(base, end).history();
+        CommitCollector collector = new CommitCollector(base, lineage, from, summary);
+        try {
+            archive.read(base, lineage, from, end, collector.walker()::accept);
+        } catch (MissingWalException | DamagedWalException e) {
+            return Optional.empty();
+        }
+        return Optional.of(collector.soFar());
+    }
+}

@@ -1,0 +1,102 @@
+package io.spg99.nodes.pageserver.integrity;
+
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.Pins;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** Checks all objects that a database and its history need. It only reads, and may run beside a platform. */
+public final class Verifier {
+
+    /** A publication or a deletion takes several requests, and the objects look damaged in between. */
+    public static final Duration SETTLING = Duration.ofSeconds(1);
+
+    private final ObjectStore bucket;
+    private final TimelineOwner owner;
+    private final List<StoredTimeline> timelines;
+    private final boolean readsAll;
+    private final Duration settling;
+    private final Set<String> intact = ConcurrentHashMap.newKeySet();
+    private int objects;
+    private List<Finding.Remedy> improvements = List.of();
+
+    /**
+     * @param bucket without a cache in front of it
+     * @param timelines the current one first
+     * @param readsAll false if layers and WAL need only exist
+     * @param settling the pause before damage is confirmed: {@link #SETTLING}, or zero if nothing writes
+     */
+    public Verifier(
+            ObjectStore bucket,
+            TimelineOwner owner,
+            List<StoredTimeline> timelines,
+            boolean readsAll,
+            Duration settling) {
+        this.settling = settling;
+        this.bucket = bucket;
+        this.owner = owner;
+        this.timelines = timelines;
+        this.readsAll = readsAll;
+    }
+
+    /** Returns the damage, the worst first. */
+    public List<Damage> verify() throws IOException {
+        return find().stream()
+                .map(Finding::damage)
+                .sorted(Comparator.comparing(Damage::effect))
+                .toList();
+    }
+
+    /** Returns the damage that two passes have found. A large object that is intact is read only once. */
+    List<Finding> find() throws IOException {
+        Set<String> suspects =
+                findOnce().stream().map(finding -> finding.damage().object()).collect(Collectors.toSet());
+        if (suspects.isEmpty()) {
+            return List.of();
+        }
+        MeteredStore.pause(settling);
+        return findOnce().stream()
+                .filter(finding -> suspects.contains(finding.damage().object()))
+                .toList();
+    }
+
+    private List<Finding> findOnce() throws IOException {
+        Pass pass = new Pass(bucket, readsAll, intact);
+        LayerCheck layers = new LayerCheck(pass, timelines);
+        for (StoredTimeline timeline : timelines) {
+            if (new Pins(bucket).isDeleted(timeline.id())) {
+                continue;
+            }
+            boolean current = timeline.id().equals(timelines.getFirst().id());
+            List<ManifestHeads.Head> manifests = new ManifestCheck(pass, timeline, current).run();
+            layers.add(timeline, manifests);
+            new WalCheck(pass, timeline, current, manifests).run();
+            new CommitsCheck(pass, timeline, manifests).run();
+            new AncestryCheck(pass, timeline, owner).run();
+            StartFilesCheck.image(pass, timeline.image());
+            StartFilesCheck.hints(pass, timeline.id());
+        }
+        layers.run();
+        objects = pass.objects();
+        improvements = pass.improvements();
+        return pass.findings();
+    }
+
+    List<Finding.Remedy> improvements() {
+        return improvements;
+    }
+
+    /** Returns how many objects the last pass has checked. */
+    int objects() {
+        return objects;
+    }
+}

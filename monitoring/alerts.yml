@@ -150,6 +150,23 @@ groups:
           summary: The WAL archive is behind on {{ $labels.instance }}
           description: A commit has waited {{ $value | humanizeDuration }} for its copy in object storage.
           runbook_url: operations/alerts.md#spg99archivelagging
+      - alert: Spg99ObjectDamaged
+        expr: max by (job, database_id, object, effect) (spg99_damaged_objects) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Database {{ $labels.database_id }} has a damaged object
+          description: The object {{ $labels.object }} is missing, or is not what was written.
+          runbook_url: operations/alerts.md#spg99objectdamaged
+      - alert: Spg99ScrubLate
+        expr: max by (job) (spg99_scrub_age_seconds) > 7 * 24 * 3600
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The scrubber is late
+          description: The objects of a database have not been verified for {{ $value | humanizeDuration }}.
+          runbook_url: operations/alerts.md#spg99scrublate
 
   - name: spg99-clients
     rules:

@@ -252,3 +252,29 @@ tests:
         eval_time: 49m
         exp_samples: [{labels: '{alertname="Spg99PoolTimeouts", job="spg99", instance="db1"}', value: 1}]
       - {expr: *firing, eval_time: 60m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_damaged_objects{job="spg99", instance="db1", database_id="a1", object="k", effect="data"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - labels: '{alertname="Spg99ObjectDamaged", job="spg99", database_id="a1", object="k", effect="data"}'
+            value: 1
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_scrub_age_seconds{job="spg99", instance="db1"}'
+        values: 500000+0x9 700000+0x39 0+0x20
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 49m
+        exp_samples: [{labels: '{alertname="Spg99ScrubLate", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}

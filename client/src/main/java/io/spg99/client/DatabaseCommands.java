@@ -80,6 +80,9 @@ final class DatabaseCommands {
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
                 RestoreCommands.reset(),
+                IntegrityCommands.verify(),
+                IntegrityCommands.repair(),
+                IntegrityCommands.damage(),
                 BranchCommands.rotate(),
                 Watch.optional(Command.of(
                                         "db delete",

@@ -4,6 +4,7 @@ import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { get } from './api.js';
 import { contact, isLost } from './contact.js';
+import { damageView, loadDamage } from './damage.js';
 import { size } from './format.js';
 import { machineView, nodeStateView, timeView } from './machines.js';
 import { problemTitle } from './notice.js';
@@ -27,6 +28,8 @@ export class ClusterPage {
     this.found = undefined;
     /** Why the latest load failed. @type {unknown} */
     this.failure = undefined;
+    /** @type {import('./damage.js').Integrity[]} */
+    this.damage = [];
     this.asked = 0;
     this.loadedAt = 0;
   }
@@ -43,7 +46,9 @@ export class ClusterPage {
     const mine = ++this.asked;
     try {
       const [cluster, { items }] = await Promise.all([get('/v2/cluster'), get('/v2/nodes')]);
+      const damage = await loadDamage(cluster.problems);
       if (mine === this.asked) {
+        this.damage = damage;
         this.found = { cluster, nodes: items };
         this.loadedAt = performance.now();
         this.failure = undefined;
@@ -62,6 +67,7 @@ export class ClusterPage {
     return html`<div class="cluster">
       <header class="title"><h1>${t('cluster')}</h1>${nodeStateView(summary?.status ?? 'unknown')}</header>
       ${summary ? problemsView(summary) : nothing}
+      ${damageView(this.damage)}
       ${found && failure && !isLost() ? html`<p class="problem" role="alert">${why(failure)}</p>` : nothing}
       ${found ? this.partsView(found, isStale) : failure ? failedView(failure, () => this.load()) : loadingView()}
     </div>`;

@@ -80,7 +80,8 @@ class ArchitectureTest {
                     "lifecycle-actors",
                     "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics",
                     ACTORS_AND_BELOW),
-            new MavenModule("control-api", "lifecycle.http lifecycle.sql lifecycle.catalog", ACTORS_AND_BELOW),
+            new MavenModule(
+                    "control-api", "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog", ACTORS_AND_BELOW),
             new MavenModule("cluster-config", "cluster..", NODE),
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),

@@ -86,6 +86,9 @@ class ClientIT {
             "login URL --key-file key --name T O",
             "logout T O",
             "completion bash O",
+            "db verify T/shop O",
+            "db repair T/shop O",
+            "db damage O",
             "db stop T/shop --wait O",
             "db delete T/shop --yes --wait O",
             "tenant delete T --cascade --yes O");

@@ -20,17 +20,23 @@ public final class ClusterHealth {
 
     private final LabelledGauges problemGauges;
     private final LabelledGauges nodeGauges;
+    private final KnownDamage damage;
 
     private volatile List<Problem> problems = List.of();
     private volatile ClusterFigures figures = ClusterFigures.NONE;
 
     public ClusterHealth(MeterRegistry meters) {
+        damage = new KnownDamage(meters);
         problemGauges = new LabelledGauges(MultiGauge.builder("spg99.health.problems")
                 .description("1 while this node has a problem of this kind")
                 .register(meters));
         nodeGauges = new LabelledGauges(MultiGauge.builder("spg99.cluster.nodes")
                 .description("The nodes in this state")
                 .register(meters));
+    }
+
+    public KnownDamage damage() {
+        return damage;
     }
 
     public List<Problem> problems() {

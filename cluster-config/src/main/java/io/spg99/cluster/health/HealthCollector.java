@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -92,7 +93,9 @@ public final class HealthCollector {
         Map<Long, Received> reports = new HashMap<>(state.reports());
         reports.keySet().retainAll(view.members());
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), state.homes(), ports.lagLimit(), now);
-        ProblemHistory history = state.history().next(diagnosis.faults(), now);
+        List<Fault> faults = new ArrayList<>(diagnosis.faults());
+        faults.addAll(ports.result().damage().faults());
+        ProblemHistory history = state.history().next(faults, now);
         history.logChanges(state.history(), context.getLog());
         ports.result().publish(history.problems(), diagnosis.figures(), view.nodes());
         return new State(Map.copyOf(reports), diagnosis.homes(), diagnosis.objectStorageWorksSomewhere(), history);

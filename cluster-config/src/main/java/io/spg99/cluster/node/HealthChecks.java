@@ -18,6 +18,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
+import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
 import java.time.Duration;
@@ -102,6 +103,10 @@ final class HealthChecks {
     /** A control node knows the problems of the whole cluster, and any other node only its own. */
     List<Health.Problem> problems() {
         return cluster.map(ClusterHealth::problems).orElseGet(() -> own.problems());
+    }
+
+    void onScrubbed(Scrubber.Status status) {
+        cluster.ifPresent(health -> health.damage().publish(status));
     }
 
     ClusterFigures figures() {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
+import io.spg99.cluster.scrub.ControlInspections;
 import io.spg99.cluster.system.CarryOver;
 import io.spg99.cluster.system.JournalAddress;
 import io.spg99.cluster.system.RecoveryWatch;
@@ -284,6 +285,8 @@ public final class Node {
         gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
+            ControlInspections.start(
+                    system, catalog, discovery.pageservers(), journal.isInSystemDatabase(), health::onScrubbed);
             control.start(catalog, databases, gate, metering.usage());
         }
         compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
+import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,6 +62,10 @@ final class NodeHealth implements Health {
         system.scheduler()
                 .scheduleWithFixedDelay(
                         CATALOG_PING_INTERVAL, CATALOG_PING_INTERVAL, () -> ping(catalog), system.executionContext());
+    }
+
+    void onScrubbed(Scrubber.Status status) {
+        checks.onScrubbed(status);
     }
 
     private void ping(Catalog catalog) {

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.scrub.PageserverInspections;
 import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryWork;
@@ -7,9 +8,11 @@ import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -28,7 +31,8 @@ record PageserverHistory(
         TimelineDeletion deletion,
         CommitReader reader,
         RedoWorker redo,
-        HistoryGate gate)
+        HistoryGate gate,
+        PageserverInspections inspections)
         implements HistoryWork {
 
     @Override
@@ -63,6 +67,11 @@ record PageserverHistory(
     @Override
     public Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
         return Optional.of(reader.earliest(base, since));
+    }
+
+    @Override
+    public IntegrityReport inspect(Inspection inspection) throws IOException {
+        return inspections.inspect(inspection);
     }
 
     @Override

@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.adoption.BucketService;
 import io.spg99.cluster.adoption.BucketTimelines;
+import io.spg99.cluster.scrub.PageserverInspections;
+import io.spg99.cluster.system.SystemRecordCheck;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.nodes.pageserver.CommitReader;
@@ -16,6 +18,9 @@ import io.spg99.nodes.pageserver.ServingSnapshotMaker;
 import io.spg99.nodes.pageserver.SnapshotMaker;
 import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.nodes.pageserver.cache.PageCache;
+import io.spg99.nodes.pageserver.integrity.Inspector;
+import io.spg99.nodes.pageserver.integrity.RepairServers;
+import io.spg99.nodes.pageserver.integrity.Verifier;
 import io.spg99.nodes.pageserver.serve.CachedPageService;
 import io.spg99.nodes.pageserver.serve.PageServer;
 import io.spg99.storage.object.ObjectStore;
@@ -86,9 +91,26 @@ final class PageserverRole {
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);
+        Inspector inspector = new Inspector(
+                storage.objects(),
+                cache,
+                uploader,
+                new RepairServers(
+                        storage.binaries(),
+                        storage.user(),
+                        images,
+                        identity,
+                        library,
+                        postgres.resolve("repair"),
+                        settings,
+                        gate.manifests()),
+                postgres.resolve("repair-objects"),
+                new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING));
+        PageserverInspections inspections = new PageserverInspections(
+                inspector, new SystemRecordCheck(storage.objects(), system, system.recovery()));
         node.spawn(
                 HistoryService.create(new PageserverHistory(
-                        uploader, sealer, collector, deletion, new CommitReader(objects), worker, gate)),
+                        uploader, sealer, collector, deletion, new CommitReader(objects), worker, gate, inspections)),
                 "history");
         node.spawn(
                 BucketService.create(

@@ -1,9 +1,11 @@
 package io.spg99.cluster.recovery;
 
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -18,6 +20,8 @@ record Assessment(TimelineOwner owner, Verdict verdict, Optional<Reach> reach, S
         RECOVERABLE,
         /** It was being created or deleted, which continues after the recovery. */
         UNFINISHED,
+        /** It can be recovered completely, but a copy or an object that only saves time is damaged. */
+        DAMAGED,
         /** It can be recovered, but the bucket lacks some of its commits or of its history. */
         INCOMPLETE,
         LOST
@@ -28,6 +32,20 @@ record Assessment(TimelineOwner owner, Verdict verdict, Optional<Reach> reach, S
 
     static Assessment of(TimelineOwner owner, Verdict verdict, String note) {
         return new Assessment(owner, verdict, Optional.empty(), note);
+    }
+
+    /** @param damage the worst first */
+    Assessment with(List<Damage> damage) {
+        if (damage.isEmpty() || verdict != Verdict.RECOVERABLE) {
+            return this;
+        }
+        Damage worst = damage.getFirst();
+        String others = damage.size() > 1 ? " (and %d more objects)".formatted(damage.size() - 1) : "";
+        return new Assessment(
+                owner,
+                worst.effect() == Damage.Effect.NONE ? Verdict.DAMAGED : Verdict.INCOMPLETE,
+                reach,
+                "%s: %s%s".formatted(worst.object(), worst.problem(), others));
     }
 
     String name() {

@@ -4,11 +4,14 @@ import io.spg99.cluster.recovery.Assessment.Verdict;
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.nodes.pageserver.CommitReader;
+import io.spg99.nodes.pageserver.integrity.Verifier;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
-import io.spg99.storage.retention.HistoryChecker;
+import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Manifest;
@@ -100,7 +103,12 @@ final class DatabaseCheck {
         if (new Pins(bucket).isDeleted(base.timeline().timeline())) {
             return Assessment.of(owner, Verdict.UNFINISHED, "its data was deleted after the catalog's last commit");
         }
-        return checkTimeline(owner, base, stored.knownEnd());
+        return checkTimeline(owner, base, stored.knownEnd()).with(verify(owner, stored.contents()));
+    }
+
+    /** Only a check with a replay reads all layers and all WAL. Any other one finds the objects that are missing. */
+    List<Damage> verify(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
+        return new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING).verify();
     }
 
     private Assessment checkTimeline(TimelineOwner owner, Base base, Lsn inJournal) throws IOException {
@@ -108,8 +116,9 @@ final class DatabaseCheck {
         SnapshotStore snapshots = new SnapshotStore(bucket, timeline.timeline());
         WalArchive archive = new WalArchive(bucket, timeline.timeline(), timeline.segmentSize());
         // The snapshots are listed first, because a running platform archives WAL before it publishes its snapshot.
-        Lsn known = snapshots.names().stream().map(SnapshotStore::endOf).reduce(inJournal, Lsn::max);
-        WalArchive.End wal = archive.end(timeline);
+        List<String> names = snapshots.names();
+        Lsn known = names.stream().map(SnapshotStore::endOf).reduce(inJournal, Lsn::max);
+        WalArchive.End wal = ArchiveEnd.pastGaps(archive, timeline, snapshots, archive.end(timeline), names);
         workspace.requireImage(base.image());
         Lsn replayFrom = requireStart(snapshots, timeline, wal.end());
         archive.read(timeline, wal.history(), replayFrom, wal.end(), (at, bytes) -> {});
@@ -122,10 +131,7 @@ final class DatabaseCheck {
         }
         Optional<String> missing = known.isAfter(wal.end())
                 ? Optional.of("its WAL went on to %s, but the bucket lacks that part".formatted(known))
-                : new HistoryChecker(bucket)
-                        .complete(timeline.timeline()).stream()
-                                .findFirst()
-                                .map(finding -> "its history is damaged: " + finding.what());
+                : Optional.empty();
         return new Assessment(
                 owner,
                 missing.isPresent() ? Verdict.INCOMPLETE : Verdict.RECOVERABLE,

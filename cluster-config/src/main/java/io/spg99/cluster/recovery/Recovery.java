@@ -195,7 +195,7 @@ public final class Recovery {
             for (int round = 1; ; round++) {
                 Survey survey;
                 try {
-                    survey = Survey.take(system, bucket, workspace, reader, keys);
+                    survey = Survey.take(system, bucket, workspace, reader, keys, check);
                 } catch (IOException e) {
                     if (round == rounds) {
                         throw new IOException("the catalog cannot be recovered: " + e.getMessage(), e);

@@ -67,6 +67,7 @@ record Report(Survey survey, List<Assessment> databases) {
                 switch (assessment.verdict()) {
                     case RECOVERABLE -> "ok";
                     case UNFINISHED -> assessment.note();
+                    case DAMAGED -> "DAMAGED: " + assessment.note();
                     case INCOMPLETE -> "INCOMPLETE: " + assessment.note();
                     case LOST -> "FAILED: " + assessment.note();
                 });

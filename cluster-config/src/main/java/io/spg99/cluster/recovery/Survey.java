@@ -2,6 +2,7 @@ package io.spg99.cluster.recovery;
 
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.cluster.system.SystemRecordCheck;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
@@ -10,8 +11,8 @@ import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.safekeeper.TimelineBase;
-import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The result of recovering the system database in an overlay, which changes nothing in the bucket.
@@ -48,15 +50,19 @@ record Survey(
 
     /** Blocks. */
     static Survey take(
-            SystemTimeline system, ObjectStore bucket, Workspace workspace, CatalogReader reader, PlatformKeys keyFile)
+            SystemTimeline system,
+            ObjectStore bucket,
+            Workspace workspace,
+            CatalogReader reader,
+            PlatformKeys keyFile,
+            DatabaseCheck check)
             throws IOException {
         int latest = system.latestRecovery();
-        Base source = system.base(lastStarted(system, latest));
+        SystemRecordCheck record = new SystemRecordCheck(bucket, system, lastStarted(system, latest));
+        Base source = system.base(record.recovery());
         TimelineBase timeline = source.timeline();
         List<String> snapshots = new SnapshotStore(bucket, timeline.timeline()).names();
-        Lsn end = new WalArchive(bucket, timeline.timeline(), timeline.segmentSize())
-                .end(timeline)
-                .end();
+        Lsn end = ArchiveEnd.of(bucket, timeline).end();
         // A recovery that never started is continued if nothing has changed, so the command is safe to repeat.
         boolean repeated = system.successorId(latest, timeline.timeline(), end)
                 .equals(system.base(latest).timeline().timeline());
@@ -84,7 +90,9 @@ record Survey(
                     number,
                     successor,
                     source,
-                    catalog,
+                    catalog.with(Stream.concat(
+                                    check.verify(SYSTEM, List.of(record.timeline())).stream(), record.verify().stream())
+                            .toList()),
                     databases,
                     timelines(system, latest, databases),
                     content.keys(),

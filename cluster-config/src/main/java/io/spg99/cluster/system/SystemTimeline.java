@@ -52,7 +52,10 @@ public final class SystemTimeline {
 
     private static final int MOST_TIME_BYTES = 64;
 
-    private static final Pattern SUCCESSOR_KEY = Pattern.compile(".*/([0-9]{9})/begin");
+    private static final Pattern SUCCESSOR_KEY = Pattern.compile(".*/([0-9]{9})/begin(\\.copy)?");
+
+    /** A platform cannot start without its record, so that has a copy. Programs of format 3 wrote none. */
+    static final String COPY = ".copy";
 
     private final ObjectStore objects;
     private final TimelineId id;
@@ -128,7 +131,7 @@ public final class SystemTimeline {
 
     /** Returns true if object storage has this platform. */
     public boolean exists() throws IOException {
-        return objects.exists(key(0, "begin"));
+        return objects.exists(key(0, "begin")) || objects.exists(key(0, "begin") + COPY);
     }
 
     /** Returns true if the platform was recovered again since this node joined. It makes one small request. */
@@ -175,7 +178,15 @@ public final class SystemTimeline {
         if (recovery == 0 && !exists()) {
             objects.putIfAbsent(key(0, "begin"), encode(Begin.of(bases.make(id))));
         }
-        return base(recovery);
+        Base base = base(recovery);
+        if (!objects.exists(recordKey(recovery) + COPY)) {
+            objects.putIfAbsent(recordKey(recovery) + COPY, readIntact(recordKey(recovery)));
+        }
+        return base;
+    }
+
+    String recordKey(int number) {
+        return key(number, "begin");
     }
 
     /**
@@ -267,14 +278,37 @@ public final class SystemTimeline {
         return (json + "\n" + checksum(json) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    private <T> T read(String key, Class<T> type) throws IOException {
-        String[] lines;
+    /** Returns the bytes of one record, or of its copy, if their checksum is right. */
+    byte[] readIntact(String key) throws IOException {
+        byte[] bytes;
         try (InputStream in = objects.open(key)) {
-            lines = new String(in.readNBytes(MOST_RECORD_BYTES), StandardCharsets.UTF_8).split("\n", -1);
+            bytes = in.readNBytes(MOST_RECORD_BYTES);
         }
+        requireChecksum(key, bytes);
+        return bytes;
+    }
+
+    static void requireChecksum(String key, byte[] record) throws IOException {
+        String[] lines = lines(record);
         if (lines.length < 2 || !checksum(lines[0]).equals(lines[1])) {
             throw new IOException(
                     "the system database's initial record is damaged, its checksum does not match: object=" + key);
+        }
+    }
+
+    private static String[] lines(byte[] record) {
+        return new String(record, StandardCharsets.UTF_8).split("\n", -1);
+    }
+
+    private <T> T read(String key, Class<T> type) throws IOException {
+        String[] lines;
+        try {
+            lines = lines(readIntact(key));
+        } catch (IOException e) {
+            if (!objects.exists(key + COPY)) {
+                throw e;
+            }
+            lines = lines(readIntact(key + COPY));
         }
         int format = JSON.readTree(lines[0]).path("format").asInt();
         if (format != FORMAT) {

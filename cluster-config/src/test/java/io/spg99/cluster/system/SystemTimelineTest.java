@@ -64,12 +64,18 @@ class SystemTimelineTest {
     }
 
     @Test
-    void givenAWrongBit_thenThatIsSaid() throws IOException {
-        timeline.base(this::make);
+    void givenAWrongBit_thenTheCopyIsUsedOrTheDamageIsNamed() throws IOException {
+        long identifier = timeline.base(this::make).timeline().systemIdentifier();
         Path object = directory.resolve("system").resolve(timeline.id().value()).resolve("begin");
         byte[] bytes = Files.readAllBytes(object);
         bytes[20] ^= 1;
         Files.write(object, bytes);
+        assertEquals(identifier, timeline.base(this::make).timeline().systemIdentifier());
+        Files.delete(object);
+        assertEquals(identifier, timeline.base(this::make).timeline().systemIdentifier());
+
+        Files.write(object, bytes);
+        Files.write(object.resolveSibling("begin.copy"), bytes);
         assertTrue(assertThrows(IOException.class, () -> timeline.base(this::make))
                 .toString()
                 .contains("damaged"));

@@ -33,6 +33,7 @@ public final class Catalog implements AutoCloseable {
     private final UsageRows usage;
     private final MeterRows metrics;
     private final NodeTokens nodeTokens;
+    private final IntegrityRows integrity;
 
     private Catalog(Sql sql, CatalogSettings settings, MasterKey masterKey, SecureRandom random, Clock clock) {
         Secrets secrets = new Secrets(random);
@@ -52,6 +53,7 @@ public final class Catalog implements AutoCloseable {
         this.usage = new UsageRows(sql, clock);
         this.metrics = new MeterRows(sql, usage, clock);
         this.nodeTokens = new NodeTokenRows(sql, clock);
+        this.integrity = new IntegrityRows(sql, clock);
     }
 
     /**
@@ -173,6 +175,10 @@ public final class Catalog implements AutoCloseable {
 
     public MeterRows metrics() {
         return metrics;
+    }
+
+    public IntegrityRows integrity() {
+        return integrity;
     }
 
     public NodeTokens nodeTokens() {

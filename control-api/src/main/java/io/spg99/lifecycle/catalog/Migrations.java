@@ -66,6 +66,7 @@ final class Migrations {
                     statement.execute(script("revoked-keys.sql"));
                     statement.execute(script("allowed-addresses.sql"));
                     statement.execute(script("platform-keys.sql"));
+                    statement.execute(script("integrity.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -45,7 +45,8 @@ public interface Health {
         PAGESERVER,
         OBJECT_STORAGE,
         DISK,
-        CERTIFICATE;
+        CERTIFICATE,
+        DAMAGE;
 
         @JsonValue
         public String word() {

@@ -155,7 +155,7 @@ class TerabyteTest {
                 .build();
         assertTrue(store.publish(made, before));
 
-        assertEquals(11, counting.calls.get(), "2 to find the snapshot, 1 table, 4 stores, 4 checks");
+        assertEquals(12, counting.calls.get(), "2 to find the snapshot, 1 table, 5 stores, 4 checks");
         assertEquals(6, counting.namesListed.get(), "twice the manifest, and twice the two new objects");
         assertTrue(counting.bytesWritten.get() < 300_000, "bytes=" + counting.bytesWritten);
         assertEquals(counting.bytesWritten.get(), store.addedBytes());

@@ -1,0 +1,70 @@
+package io.spg99.cluster.scrub;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.IntegrityRows;
+import io.spg99.lifecycle.catalog.StoredDatabases;
+import io.spg99.lifecycle.scrub.Scrubber;
+import io.spg99.storage.history.HistoryClient;
+import io.spg99.storage.history.Inspection;
+import io.spg99.storage.history.Inspection.Mode;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.pageserver.PageserverDirectory;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/** Looks up the timelines of a database in the journal, and has a Pageserver verify or repair them. */
+public final class ControlInspections {
+
+    private static final IntegrityReport NOTHING_STORED = IntegrityReport.of(0, 0, List.of(), List.of());
+
+    private final StoredDatabases journal;
+    private final HistoryClient pageservers;
+    private final boolean hasSystemDatabase;
+
+    private ControlInspections(StoredDatabases journal, HistoryClient pageservers, boolean hasSystemDatabase) {
+        this.journal = journal;
+        this.pageservers = pageservers;
+        this.hasSystemDatabase = hasSystemDatabase;
+    }
+
+    /**
+     * Starts the scrubber of a control node.
+     *
+     * @param hasSystemDatabase false if the catalog is on a server of the operator
+     */
+    public static void start(
+            ActorSystem<?> system,
+            Catalog catalog,
+            PageserverDirectory directory,
+            boolean hasSystemDatabase,
+            Consumer<Scrubber.Status> status) {
+        HistoryClient pageservers = new HistoryClient(directory, system.scheduler());
+        system.systemActorOf(pageservers.follow(), "scrubber-directory", Props.empty());
+        ControlInspections inspections = new ControlInspections(
+                catalog.storedDatabases(SerializationExtension.get(system)), pageservers, hasSystemDatabase);
+        Duration interval = system.settings().config().getDuration("spg99.scrub.interval");
+        system.systemActorOf(
+                Scrubber.create(new Scrubber.Ports(catalog.integrity(), inspections::inspect, status, interval)),
+                "scrubber",
+                Props.empty());
+    }
+
+    private CompletionStage<IntegrityReport> inspect(TimelineOwner database, Mode mode) {
+        if (database.equals(IntegrityRows.SYSTEM)) {
+            return hasSystemDatabase
+                    ? pageservers.inspect(new Inspection(mode, database, List.of()))
+                    : CompletableFuture.completedStage(NOTHING_STORED);
+        }
+        return journal.of(database.databaseId())
+                .thenCompose(stored -> stored.deleting() || stored.contents().isEmpty()
+                        ? CompletableFuture.completedStage(NOTHING_STORED)
+                        : pageservers.inspect(new Inspection(mode, database, stored.contents())));
+    }
+}

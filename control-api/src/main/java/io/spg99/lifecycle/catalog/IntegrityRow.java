@@ -1,0 +1,22 @@
+package io.spg99.lifecycle.catalog;
+
+import io.spg99.storage.history.Inspection.Mode;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.IntegrityReport;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * What is known about the stored objects of one database.
+ *
+ * @param requested what a user has asked for, until it has ended
+ * @param checkedAt when the check began that made the report
+ * @param error why the last check could not be completed
+ */
+public record IntegrityRow(
+        TimelineOwner database,
+        Optional<Mode> requested,
+        Optional<Instant> checkedAt,
+        Optional<Mode> checkedBy,
+        Optional<IntegrityReport> report,
+        Optional<String> error) {}

@@ -1,0 +1,287 @@
+package io.spg99.lifecycle.catalog;
+
+import io.spg99.lifecycle.model.Json;
+import io.spg99.storage.history.Inspection.Mode;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.IntegrityReport;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of verifications, and the queue of those that are due or requested. A control node claims work for a
+ * short time and renews the claim, so another node continues after it has failed.
+ */
+public final class IntegrityRows {
+
+    /** The system database is not in the list of databases. */
+    public static final TimelineOwner SYSTEM = new TimelineOwner("system", "spg99", "spg99");
+
+    /** A node must renew its claims well within this time. */
+    public static final Duration CLAIM = Duration.ofMinutes(2);
+
+    private static final String NAMES = "coalesce(t.name, 'spg99') AS tenant, coalesce(d.name, 'spg99') AS name";
+
+    private static final String JOINED = """
+             catalog.integrity i LEFT JOIN catalog.database d ON d.id = i.listed_id
+            LEFT JOIN catalog.tenant t ON t.id = d.tenant_id
+            """;
+
+    /** @param requestedAt tells this request from a later one; for a scrub it is the time of the claim */
+    public record Claim(TimelineOwner database, Mode mode, Instant requestedAt, Instant claimedAt) {}
+
+    private final Sql sql;
+    private final Clock clock;
+    private volatile Runnable onRequest = () -> {};
+
+    IntegrityRows(Sql sql, Clock clock) {
+        this.sql = sql;
+        this.clock = clock;
+    }
+
+    /** @param listener is told of each request that is made on this node, and must not block */
+    public void onRequest(Runnable listener) {
+        onRequest = listener;
+    }
+
+    /** Asks for a verification or a repair. A repair also verifies, so a verification does not replace it. */
+    public CompletionStage<IntegrityRow> request(TimelineOwner database, Mode mode) {
+        Instant now = now();
+        return sql.transaction(connection -> {
+                    update(connection, """
+                            INSERT INTO catalog.integrity AS i (database_id, due_at, requested, requested_at)
+                            SELECT id, ?, ?, ? FROM (SELECT ?::text AS id) wanted
+                            WHERE id = 'system' OR id IN (SELECT id FROM catalog.database)
+                            ON CONFLICT (database_id) DO UPDATE
+                            SET requested = excluded.requested, requested_at = excluded.requested_at, claimed_until = NULL
+                            WHERE i.requested IS NULL OR (i.requested = 'VERIFY' AND excluded.requested = 'REPAIR')""", now.plus(CLAIM), mode.name(), now, database.databaseId());
+                    return find(connection, database);
+                })
+                .whenComplete((row, failure) -> onRequest.run());
+    }
+
+    public CompletionStage<IntegrityRow> of(TimelineOwner database) {
+        return sql.transaction(connection -> find(connection, database));
+    }
+
+    private static IntegrityRow find(Connection connection, TimelineOwner database) throws SQLException {
+        return query(
+                        connection,
+                        "SELECT i.*, " + NAMES + " FROM" + JOINED + "WHERE database_id = ?",
+                        IntegrityRows::row,
+                        database.databaseId())
+                .stream()
+                .findFirst()
+                .orElseGet(() -> new IntegrityRow(
+                        database,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty()));
+    }
+
+    /** Returns the databases whose last report has damage, by name. */
+    public CompletionStage<Page<IntegrityRow>> damaged(Optional<String> tenantId, int limit, long offset) {
+        String damaged = " FROM" + JOINED + "WHERE damaged > 0 AND (?::text IS NULL OR t.id = ?)";
+        String tenant = tenantId.orElse(null);
+        return sql.transaction(connection -> new Page<>(
+                query(
+                        connection,
+                        "SELECT i.*, " + NAMES + damaged + " ORDER BY t.name NULLS FIRST, d.name LIMIT ? OFFSET ?",
+                        IntegrityRows::row,
+                        tenant,
+                        tenant,
+                        limit,
+                        offset),
+                query(connection, "SELECT count(*)" + damaged, row -> row.getLong(1), tenant, tenant)
+                        .getFirst()));
+    }
+
+    /** Claims the oldest request that no node is working on. */
+    public CompletionStage<Optional<Claim>> claimRequested() {
+        Instant now = now();
+        return sql.transaction(connection -> claim(
+                connection,
+                query(
+                        connection,
+                        "SELECT i.*, " + NAMES + " FROM" + JOINED + """
+                WHERE requested IS NOT NULL AND (claimed_until IS NULL OR claimed_until < ?)
+                ORDER BY requested_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED""",
+                        row -> new Claim(
+                                owner(row),
+                                Mode.valueOf(row.getString("requested")),
+                                row.getTimestamp("requested_at").toInstant(),
+                                now),
+                        now)));
+    }
+
+    /** Claims the database that has been due for longest. A database is first due one interval after its creation. */
+    public CompletionStage<Optional<Claim>> claimDue(Duration interval) {
+        Instant now = now();
+        return sql.transaction(connection -> {
+            update(connection, """
+                    INSERT INTO catalog.integrity (database_id, due_at)
+                    SELECT id, created_at + ? * interval '1 ms'
+                    FROM (SELECT id, created_at FROM catalog.database UNION ALL SELECT 'system', created_at FROM catalog.account) listed
+                    WHERE created_at <= ? AND NOT EXISTS (SELECT FROM catalog.integrity WHERE database_id = id)
+                    ON CONFLICT DO NOTHING""", interval.toMillis(), now.minus(interval));
+            return claim(
+                    connection,
+                    query(
+                            connection,
+                            "SELECT i.*, " + NAMES + " FROM" + JOINED
+                                    + "WHERE due_at <= ? AND requested IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
+                            row -> new Claim(owner(row), Mode.SCRUB, now, now),
+                            now));
+        });
+    }
+
+    private Optional<Claim> claim(Connection connection, List<Claim> found) throws SQLException {
+        for (Claim claim : found) {
+            extend(connection, claim);
+        }
+        return found.stream().findFirst();
+    }
+
+    public CompletionStage<Done> renew(Claim claim) {
+        return sql.transaction(connection -> {
+            extend(connection, claim);
+            return Done.getInstance();
+        });
+    }
+
+    private void extend(Connection connection, Claim claim) throws SQLException {
+        Instant until = now().plus(CLAIM);
+        String id = claim.database().databaseId();
+        if (claim.mode() == Mode.SCRUB) {
+            update(
+                    connection,
+                    "UPDATE catalog.integrity SET due_at = ? WHERE database_id = ? AND (checked_at IS NULL OR checked_at < ?)",
+                    until,
+                    id,
+                    claim.claimedAt());
+        } else {
+            update(
+                    connection,
+                    "UPDATE catalog.integrity SET claimed_until = ? WHERE database_id = ? AND requested_at = ?",
+                    until,
+                    id,
+                    claim.requestedAt());
+        }
+    }
+
+    /** Stores a report. That of a scrub is dropped if a check that began later has ended first. */
+    public CompletionStage<Done> complete(Claim claim, IntegrityReport report, Duration nextAfter) {
+        return end(
+                claim,
+                """
+                UPDATE catalog.integrity SET checked_at = ?, checked_by = ?, damaged = ?, report = ?::jsonb, error = NULL, due_at = ?
+                WHERE database_id = ? AND (? OR checked_at IS NULL OR checked_at < ?)""",
+                claim.claimedAt(),
+                claim.mode().name(),
+                report.damaged(),
+                Json.MAPPER.valueToTree(report).toString(),
+                claim.claimedAt().plus(nextAfter),
+                claim.database().databaseId(),
+                claim.mode() == Mode.REPAIR,
+                claim.claimedAt());
+    }
+
+    /** Records that a check could not be completed. The last report stays. */
+    public CompletionStage<Done> fail(Claim claim, String error, Duration nextAfter) {
+        return end(
+                claim,
+                "UPDATE catalog.integrity SET error = ?, due_at = ? WHERE database_id = ?",
+                error,
+                now().plus(nextAfter),
+                claim.database().databaseId());
+    }
+
+    private CompletionStage<Done> end(Claim claim, String statement, Object... values) {
+        return sql.transaction(connection -> {
+            update(connection, statement, values);
+            update(connection, """
+                    UPDATE catalog.integrity SET requested = NULL, requested_at = NULL, claimed_until = NULL
+                    WHERE database_id = ? AND requested = ? AND requested_at = ?""", claim.database().databaseId(), claim.mode().name(), claim.requestedAt());
+            return Done.getInstance();
+        });
+    }
+
+    /** Returns the longest time for which the objects of a database have not been read. */
+    public CompletionStage<Duration> longestUnchecked() {
+        return sql.transaction(connection -> query(
+                        connection,
+                        """
+                SELECT min(coalesce(i.checked_at, listed.created_at))
+                FROM (SELECT id, created_at FROM catalog.database UNION ALL SELECT 'system', created_at FROM catalog.account) listed
+                LEFT JOIN catalog.integrity i ON i.database_id = listed.id""",
+                        row -> Duration.between(row.getTimestamp(1).toInstant(), now()))
+                .getFirst());
+    }
+
+    /** PostgreSQL keeps microseconds, and a claim is compared with what it has stored. */
+    private Instant now() {
+        return clock.instant().truncatedTo(ChronoUnit.MICROS);
+    }
+
+    private static TimelineOwner owner(ResultSet row) throws SQLException {
+        return new TimelineOwner(row.getString("database_id"), row.getString("tenant"), row.getString("name"));
+    }
+
+    private static IntegrityRow row(ResultSet row) throws SQLException {
+        return new IntegrityRow(
+                owner(row),
+                Optional.ofNullable(row.getString("requested")).map(Mode::valueOf),
+                Optional.ofNullable(row.getTimestamp("checked_at")).map(Timestamp::toInstant),
+                Optional.ofNullable(row.getString("checked_by")).map(Mode::valueOf),
+                Optional.ofNullable(row.getString("report"))
+                        .map(json -> DatabaseRows.read(json, IntegrityReport.class)),
+                Optional.ofNullable(row.getString("error")));
+    }
+
+    @FunctionalInterface
+    private interface Reader<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    private static <T> List<T> query(Connection connection, String text, Reader<T> reader, @Nullable Object... values)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(text)) {
+            bind(statement, values);
+            List<T> found = new ArrayList<>();
+            try (ResultSet rows = statement.executeQuery()) {
+                while (rows.next()) {
+                    found.add(reader.read(rows));
+                }
+            }
+            return found;
+        }
+    }
+
+    private static void update(Connection connection, String text, Object... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(text)) {
+            bind(statement, values);
+            statement.executeUpdate();
+        }
+    }
+
+    private static void bind(PreparedStatement statement, @Nullable Object... values) throws SQLException {
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i] instanceof Instant time ? time.atOffset(ZoneOffset.UTC) : values[i]);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.IntegrityRow;
+import io.spg99.lifecycle.catalog.IntegrityRows;
+import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.storage.history.Inspection.Mode;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.IntegrityReport;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Verifies and repairs the stored objects of a database, and shows the reports. No route wakes a database. */
+final class IntegrityRoutes {
+
+    private static final IntegrityReport NO_REPORT = new IntegrityReport(0, 0, 0, List.of(), List.of());
+
+    private final Catalog catalog;
+
+    IntegrityRoutes(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    List<Route> routes() {
+        return Stream.of(
+                        routes("/v2/tenants/{tenant}/dbs/{database}", this::database),
+                        routes("/v2/system-database", request -> CompletableFuture.completedStage(IntegrityRows.SYSTEM))
+                                .map(Route::accountWide),
+                        Stream.of(Route.of(HttpMethods.GET, "/v2/damage", this::damaged)
+                                .query("limit", "offset")))
+                .flatMap(routes -> routes)
+                .toList();
+    }
+
+    private Stream<Route> routes(String path, Function<ApiRequest, CompletionStage<TimelineOwner>> find) {
+        Stream<Route> actions = Stream.of(Mode.VERIFY, Mode.REPAIR)
+                .map(mode -> Route.of(
+                                HttpMethods.POST,
+                                path + "/" + mode.word(),
+                                request -> find.apply(request)
+                                        .thenCompose(
+                                                database -> catalog.integrity().request(database, mode))
+                                        .thenApply(row -> Responses.json(StatusCodes.ACCEPTED, json(row))))
+                        .needs(Permission.CAN_SCALE));
+        Route show = Route.of(
+                HttpMethods.GET,
+                path + "/integrity",
+                request -> find.apply(request)
+                        .thenCompose(catalog.integrity()::of)
+                        .thenApply(row -> Responses.json(StatusCodes.OK, json(row))));
+        return Stream.concat(actions, Stream.of(show));
+    }
+
+    private CompletionStage<TimelineOwner> database(ApiRequest request) {
+        return DatabaseRoutes.findRow(catalog, request)
+                .thenApply(row -> new TimelineOwner(
+                        row.spec().databaseId(), row.spec().tenant(), row.spec().name()));
+    }
+
+    private CompletionStage<HttpResponse> damaged(ApiRequest request) {
+        int limit = request.limit();
+        long offset = request.offset();
+        return catalog.integrity()
+                .damaged(request.key().tenantId(), limit, offset)
+                .thenApply(page -> Responses.json(
+                        StatusCodes.OK,
+                        TenantRoutes.page(
+                                new Page<>(
+                                        page.items().stream()
+                                                .map(IntegrityRoutes::json)
+                                                .toList(),
+                                        page.total()),
+                                limit,
+                                offset)));
+    }
+
+    private static ObjectNode json(IntegrityRow row) {
+        boolean system = row.database().equals(IntegrityRows.SYSTEM);
+        ObjectNode json = Json.MAPPER
+                .createObjectNode()
+                .put("database_id", row.database().databaseId())
+                .put("tenant", system ? null : row.database().tenant())
+                .put("database", system ? null : row.database().name())
+                .put(
+                        "state",
+                        row.requested()
+                                .map(mode -> mode == Mode.REPAIR ? "repairing" : "verifying")
+                                .orElse("idle"))
+                .put("checked_at", row.checkedAt().map(Instant::toString).orElse(null))
+                .put("checked_by", row.checkedBy().map(Mode::word).orElse(null))
+                .put("last_error", row.error().orElse(null));
+        return json.setAll(Json.MAPPER.<ObjectNode>valueToTree(row.report().orElse(NO_REPORT)));
+    }
+}

@@ -1,0 +1,17 @@
+-- Run at every start. This is no part of the catalog's version, so an older program still opens the catalog.
+
+-- The last verification of each database, and the next one. The system database has the ID 'system'.
+CREATE TABLE IF NOT EXISTS catalog.integrity (
+    database_id    text PRIMARY KEY,
+    listed_id      text GENERATED ALWAYS AS (nullif(database_id, 'system')) STORED UNIQUE
+                        REFERENCES catalog.database ON DELETE CASCADE,
+    due_at         timestamptz NOT NULL,
+    requested      text,
+    requested_at   timestamptz,
+    claimed_until  timestamptz,
+    checked_at     timestamptz,
+    checked_by     text,
+    damaged        integer NOT NULL DEFAULT 0,
+    report         jsonb,
+    error          text
+);

@@ -24,6 +24,7 @@
     <module>lifecycle-actors</module>
     <module>console</module>
     <module>control-api</module>
+    <module>operations</module>
     <module>cluster-config</module>
     <module>client</module>
     <module>simulation</module>
@@ -430,6 +431,11 @@
       <dependency>
         <groupId>io.spg99</groupId>
         <artifactId>control-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>operations</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -52,7 +52,8 @@ class ArchitectureTest {
 
     private static final String STORAGE = "postgres-runtime storage-clients storage-snapshots";
     private static final String ACTORS_AND_BELOW = STORAGE + " compute-actors pg-wire gateway-actors lifecycle-actors";
-    private static final String NODE = ACTORS_AND_BELOW + " storage-nodes control-api cluster-config";
+    private static final String SERVERS = ACTORS_AND_BELOW + " storage-nodes control-api";
+    private static final String NODE = SERVERS + " operations cluster-config";
 
     private static final List<MavenModule> MODULES = List.of(
             new MavenModule(
@@ -82,7 +83,16 @@ class ArchitectureTest {
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "control-api", "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog", ACTORS_AND_BELOW),
-            new MavenModule("cluster-config", "cluster..", NODE),
+            new MavenModule(
+                    "operations",
+                    "cluster.recovery.. cluster.rotation cluster.doctor cluster.health cluster.pki cluster.files"
+                            + " cluster.input",
+                    SERVERS),
+            new MavenModule(
+                    "cluster-config",
+                    "cluster.node cluster.machine cluster.dev cluster.cli cluster.site cluster.system cluster.journal"
+                            + " cluster.downing cluster.adoption cluster.scrub",
+                    NODE),
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),
             new MavenModule("client", "client", ""),

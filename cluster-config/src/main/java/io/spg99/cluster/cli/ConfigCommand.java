@@ -3,6 +3,8 @@ package io.spg99.cluster.cli;
 import io.spg99.cluster.doctor.Doctor;
 import io.spg99.cluster.doctor.Finding;
 import io.spg99.cluster.machine.ClusterNode;
+import io.spg99.cluster.machine.Network;
+import io.spg99.cluster.site.DoctorTarget;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +39,7 @@ final class ConfigCommand {
                     boolean offline,
             @Parameters(paramLabel = "FILE", description = "The file, as for 'spg99 node --config FILE'.") Path file) {
         String node = ClusterNode.describe(file);
-        List<Finding> findings = offline ? List.of() : Doctor.examineFile(file);
+        List<Finding> findings = offline ? List.of() : Doctor.examineFile(DoctorTarget.ofNode(file), Network.SYSTEM);
         CommandLine command = Objects.requireNonNull(spec).commandLine();
         findings.stream()
                 .filter(finding -> finding.status() != Finding.Status.OK)

@@ -5,7 +5,9 @@ import io.spg99.cluster.doctor.Doctor;
 import io.spg99.cluster.doctor.Finding;
 import io.spg99.cluster.doctor.Target;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.machine.Network;
 import io.spg99.cluster.node.SettingsFile;
+import io.spg99.cluster.site.DoctorTarget;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -100,7 +102,7 @@ final class DoctorCommand implements Callable<Integer> {
 
     private List<Finding> examine() {
         try {
-            return Doctor.examine(target());
+            return Doctor.examine(target(), Network.SYSTEM);
         } catch (UserError e) {
             return List.of(new Finding(
                     "settings",
@@ -112,13 +114,13 @@ final class DoctorCommand implements Callable<Integer> {
 
     private Target target() {
         if (config == null || !SettingsFile.isOfNode(config)) {
-            return Target.ofDev(data, Optional.ofNullable(config), httpPort, gatewayPort);
+            return DoctorTarget.ofDev(data, Optional.ofNullable(config), httpPort, gatewayPort);
         }
         if (OF_DEV.stream().anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "a node's file sets its directory and ports, so omit " + String.join(", ", OF_DEV));
         }
-        return Target.ofNode(config);
+        return DoctorTarget.ofNode(config);
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.cluster.cli;
 
 import io.spg99.cluster.recovery.Passphrase;
 import io.spg99.cluster.recovery.Site;
+import io.spg99.cluster.site.RecoverySite;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,7 @@ final class SiteOptions {
     private @Nullable Path passphraseFile;
 
     Site site() {
-        return Site.of(Optional.ofNullable(data), Optional.ofNullable(config));
+        return RecoverySite.of(Optional.ofNullable(data), Optional.ofNullable(config));
     }
 
     Passphrase passphrase() {

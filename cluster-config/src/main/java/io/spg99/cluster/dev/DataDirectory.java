@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.cluster.files.KeyPaths;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.NodeRecordsFile;
@@ -49,7 +50,7 @@ public final class DataDirectory implements AutoCloseable {
     /** The secret that encrypts tenants' passwords. */
     public static final String MASTER_KEY = MasterKeyFiles.CURRENT;
 
-    public static final String API_KEY = "api.key";
+    public static final String API_KEY = KeyPaths.API_KEY;
 
     private static final String MARKER = "spg99.json";
     private static final String DEMO = "demo";
@@ -160,7 +161,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public static Path pki(Path root) {
-        return root.resolve("pki");
+        return KeyPaths.pki(root);
     }
 
     public Path objects() {
@@ -172,7 +173,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public static Path secretFile(Path root, String name) {
-        return root.resolve("secrets").resolve(name);
+        return KeyPaths.secrets(root).resolve(name);
     }
 
     public Path safekeeper(String id) {
@@ -193,7 +194,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** A secret of {@code bytes} random bytes that is the same at every start. */
     public byte[] secret(String name, int bytes) throws IOException {
-        Path secrets = root.resolve("secrets");
+        Path secrets = KeyPaths.secrets(root);
         DurableFiles.createPrivateDirectory(secrets);
         Path file = secrets.resolve(name);
         if (!Files.exists(file)) {
@@ -206,7 +207,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Stores a secret from another node. {@link #secret} returns it from then on. */
     public void keep(String name, byte[] secret) throws IOException {
-        Path secrets = root.resolve("secrets");
+        Path secrets = KeyPaths.secrets(root);
         DurableFiles.createPrivateDirectory(secrets);
         DurableFiles.writePrivate(secrets.resolve(name), Base64.getEncoder().encode(secret));
     }
@@ -218,7 +219,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Replaces the secret that {@link #apiKey} returns, and returns the new one. */
     String replaceApiKey() throws IOException {
-        Files.delete(root.resolve("secrets").resolve(API_KEY));
+        Files.delete(KeyPaths.secrets(root).resolve(API_KEY));
         return apiKey();
     }
 

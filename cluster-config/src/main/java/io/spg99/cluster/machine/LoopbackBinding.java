@@ -1,5 +1,7 @@
 package io.spg99.cluster.machine;
 
+import io.spg99.cluster.doctor.Reachability;
+import io.spg99.cluster.doctor.Target;
 import io.spg99.cluster.node.NodeSettings;
 import java.net.InetAddress;
 import java.util.Optional;
@@ -11,13 +13,12 @@ import java.util.Optional;
  */
 public final class LoopbackBinding {
 
-    public static final String FIX = "map the name to this machine's network address in /etc/hosts,"
-            + " or set spg99.address.advertise to that address, or set spg99.address.bind = \"0.0.0.0\"";
+    public static final String FIX = Target.LOOPBACK_FIX;
 
     private LoopbackBinding() {}
 
     /** Returns the cause, if the node has this mistake. A seed whose name does not resolve proves nothing. */
-    public static Optional<String> find(NodeFile file, Network network) {
+    public static Optional<String> find(NodeFile file, Reachability network) {
         if (!file.bind().equals(file.advertise())) {
             return Optional.empty();
         }
@@ -31,7 +32,7 @@ public final class LoopbackBinding {
                                         .formatted(file.bind(), own.getHostAddress(), seed)));
     }
 
-    private static boolean isRemote(String seed, Network network) {
+    private static boolean isRemote(String seed, Reachability network) {
         return NodeSettings.Doors.host(seed)
                 .flatMap(network::resolve)
                 .filter(address -> !address.isLoopbackAddress())

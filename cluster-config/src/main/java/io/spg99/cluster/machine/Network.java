@@ -1,5 +1,6 @@
 package io.spg99.cluster.machine;
 
+import io.spg99.cluster.doctor.Reachability;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -10,7 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The network as this machine sees it. Its methods block. */
-public interface Network {
+public interface Network extends Reachability {
 
     Network SYSTEM = new Network() {
         @Override
@@ -34,17 +35,4 @@ public interface Network {
             }
         }
     };
-
-    enum Answer {
-        ACCEPTED,
-        /** The machine was reached, and nothing listens on the port. */
-        REFUSED,
-        NONE
-    }
-
-    /** Returns the address that a node would use for a host. */
-    Optional<InetAddress> resolve(String host);
-
-    /** Opens a TCP connection and closes it again. */
-    Answer connect(InetAddress host, int port, Duration limit);
 }

@@ -2,6 +2,7 @@ package io.spg99.cluster.machine;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.NodeSettings;
@@ -51,7 +52,8 @@ public record NodeFile(
         int controlPort,
         int statusPort,
         String idleTimeout,
-        Config settings) {
+        Config settings)
+        implements NodeAddresses {
 
     private static final Pattern SEED = Pattern.compile("[^:@/\\s]+:[0-9]{1,5}");
 
@@ -101,18 +103,19 @@ public record NodeFile(
     }
 
     /** Whether the platform begins here, if it has not begun yet. */
+    @Override
     public boolean isFirst() {
         return roles.contains(Role.CONTROL) && (seeds.isEmpty() || seeds.get(0).equals(advertise + ":" + clusterPort));
     }
 
-    /** Returns the seeds without this node. */
+    @Override
     public List<String> otherSeeds() {
         return seeds.stream()
                 .filter(seed -> !seed.equals(advertise + ":" + clusterPort))
                 .toList();
     }
 
-    /** Where clients reach the Gateways, without the port; empty if the file does not say. */
+    @Override
     public Optional<String> gatewayHost() {
         return NodeSettings.Doors.host(gateway);
     }

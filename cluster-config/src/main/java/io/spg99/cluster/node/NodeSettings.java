@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.cluster.input.NodeAddresses;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.file.Path;
@@ -36,14 +37,12 @@ public record NodeSettings(
 
         /** Of {@code host:port}; empty if that is. */
         public static Optional<String> host(String address) {
-            return Optional.of(address.replaceAll(":[0-9]+$", "")).filter(host -> !host.isEmpty());
+            return NodeAddresses.host(address);
         }
 
         /** Of {@code host:port}, if it has one. */
         public static Optional<Integer> port(String address) {
-            return address.matches(".*:[0-9]{1,5}")
-                    ? Optional.of(Integer.valueOf(address.substring(address.lastIndexOf(':') + 1)))
-                    : Optional.empty();
+            return NodeAddresses.port(address);
         }
     }
 

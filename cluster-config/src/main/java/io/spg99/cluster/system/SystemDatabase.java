@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.database.Database;
@@ -56,10 +57,10 @@ import org.slf4j.LoggerFactory;
 public final class SystemDatabase {
 
     /** The name of the database and of its owner. */
-    public static final String NAME = "spg99";
+    public static final String NAME = Recoveries.DATABASE_NAME;
 
     /** The id in logs and directory names. */
-    public static final String ID = "system";
+    public static final String ID = Recoveries.DATABASE_ID;
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemDatabase.class);
 

@@ -1,7 +1,10 @@
 package io.spg99.cluster.system;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.cluster.recovery.Recoveries;
+import io.spg99.cluster.rotation.DerivedId;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
@@ -10,12 +13,9 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -38,14 +38,12 @@ import java.util.zip.CRC32C;
  *
  * Methods block. Thread-safe.
  */
-public final class SystemTimeline {
+public final class SystemTimeline implements Recoveries {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** The format version of {@link Begin} and of {@link Successor}. */
     private static final int FORMAT = 1;
-
-    private static final int ID_BYTES = 16;
 
     /** Far more than a record has. */
     private static final int MOST_RECORD_BYTES = 1 << 20;
@@ -103,17 +101,7 @@ public final class SystemTimeline {
 
     /** @param masterKey distinguishes platforms that share a bucket */
     public static TimelineId id(byte[] masterKey) {
-        return derive("spg99 system database", masterKey);
-    }
-
-    private static TimelineId derive(String purpose, byte[] input) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(purpose.getBytes(StandardCharsets.US_ASCII));
-            return new TimelineId(HexFormat.of().formatHex(digest.digest(input), 0, ID_BYTES));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
+        return DerivedId.ofPlatform(masterKey);
     }
 
     /** Returns the id of the first timeline. It names the platform, also after a recovery. */
@@ -129,7 +117,7 @@ public final class SystemTimeline {
         return recovery;
     }
 
-    /** Returns true if object storage has this platform. */
+    @Override
     public boolean exists() throws IOException {
         return objects.exists(key(0, "begin")) || objects.exists(key(0, "begin") + COPY);
     }
@@ -155,7 +143,7 @@ public final class SystemTimeline {
                         .formatted(recovery));
     }
 
-    /** Returns the highest number that object storage has now. */
+    @Override
     public int latestRecovery() throws IOException {
         return objects.list("system/" + id + "/recoveries/").stream()
                 .map(SUCCESSOR_KEY::matcher)
@@ -185,15 +173,16 @@ public final class SystemTimeline {
         return base;
     }
 
+    @Override
+    public List<Damage> damageOfRecord(int number) throws IOException {
+        return new SystemRecordCheck(objects, this, number).verify();
+    }
+
     String recordKey(int number) {
         return key(number, "begin");
     }
 
-    /**
-     * Returns the base that a recovery has stored, or the first base for 0.
-     *
-     * @throws FileNotFoundException if there is none
-     */
+    @Override
     public Base base(int number) throws IOException {
         if (number == 0) {
             return read(key(0, "begin"), Begin.class).toBase(id);
@@ -202,21 +191,14 @@ public final class SystemTimeline {
         return successor.begin().toBase(new TimelineId(successor.timeline()));
     }
 
-    /**
-     * Returns the id for the timeline of a recovery. It is the same for an attempt that is repeated, which then
-     * continues the first one, and differs if the source has received more WAL since.
-     */
+    @Override
     public TimelineId successorId(int number, TimelineId source, Lsn end) {
-        return derive(
+        return DerivedId.of(
                 "spg99 recovery",
                 "%s %d %s %s".formatted(id, number, source, end).getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * Stores a recovery, which makes it the current one.
-     *
-     * @return false, and nothing is changed, if a recovery of this number exists
-     */
+    @Override
     public boolean putSuccessor(int number, Base base) throws IOException {
         return objects.putIfAbsent(
                 key(number, "begin"),
@@ -263,7 +245,7 @@ public final class SystemTimeline {
         objects.delete(deferred(recovery) + timeline);
     }
 
-    /** Returns the timelines that the platform of this recovery has deleted, but keeps during its first day. */
+    @Override
     public List<TimelineId> deferredDeletions(int number) throws IOException {
         String prefix = deferred(number);
         return objects.list(prefix).stream()
@@ -323,7 +305,7 @@ public final class SystemTimeline {
         return "%08x".formatted(crc.getValue());
     }
 
-    /** Returns true if Safekeepers were given the timeline of that recovery, so that it may have been written to. */
+    @Override
     public boolean isCreated(int number) throws IOException {
         return objects.exists(key(number, "created"));
     }

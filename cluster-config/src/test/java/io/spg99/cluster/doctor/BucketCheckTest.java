@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.spg99.cluster.doctor.Finding.Status;
+import io.spg99.cluster.site.DoctorTarget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -45,7 +46,8 @@ class BucketCheckTest {
                                               access-key = key, secret-key = %s }
                     """.formatted(
                             server.getAddress().getPort(), SECRET));
-            return new BucketCheck(Target.ofDev(directory, Optional.of(file), 0, 0), true, Clock.systemUTC()).run();
+            return new BucketCheck(DoctorTarget.ofDev(directory, Optional.of(file), 0, 0), true, Clock.systemUTC())
+                    .run();
         } finally {
             server.stop(0);
         }

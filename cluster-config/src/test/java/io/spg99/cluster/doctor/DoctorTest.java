@@ -5,12 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import com.typesafe.config.Config;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.doctor.Finding.Status;
 import io.spg99.cluster.machine.Network;
-import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.site.DoctorTarget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** The checks are in {@code operations}. They are tested here, because they get real settings files. */
 class DoctorTest {
 
     private static final String SEEDS = "cluster.seeds = [\"db1:17355\", \"db2:17355\"]";
@@ -49,7 +49,7 @@ class DoctorTest {
     private Path directory;
 
     private Target node(String roles, String settings) throws IOException {
-        return Target.ofNode(Files.writeString(
+        return DoctorTarget.ofNode(Files.writeString(
                 directory.resolve("node.conf"),
                 "spg99 { node { roles = [%s], data = \"%s\" }, safekeeper.id = sk1\n%s\n}"
                         .formatted(roles, directory.resolve("data"), settings)));
@@ -65,9 +65,8 @@ class DoctorTest {
     }
 
     private List<Finding> names(String settings, Map<String, String> hosts) throws IOException {
-        NodeFile file =
-                node("control", "address.advertise = db1, " + settings).node().orElseThrow();
-        return new NameCheck(file, new Hosts(hosts, 0)).run();
+        Target target = node("control", "address.advertise = db1, " + settings);
+        return new NameCheck(target, target.node().orElseThrow(), new Hosts(hosts, 0)).run();
     }
 
     @Test
@@ -92,15 +91,15 @@ class DoctorTest {
 
     @Test
     void givenAFirewall_whenAPeerIsChecked_thenTheDroppedPortIsNamed() throws IOException {
-        Config settings = node("control", "compute.ports = \"20000-20999\"").settings();
+        Target target = node("control", "compute.ports = \"20000-20999\"");
         Map<String, String> hosts = Map.of("db2", "192.0.2.2");
         assertFinds(
-                new PeerCheck("db2:17355", settings, new Hosts(hosts, 17355)).run(),
+                new PeerCheck("db2:17355", target, new Hosts(hosts, 17355)).run(),
                 Status.PROBLEM,
                 "does not answer",
                 "firewall");
         assertFinds(
-                new PeerCheck("db2:17355", settings, new Hosts(hosts, 20999)).run(),
+                new PeerCheck("db2:17355", target, new Hosts(hosts, 20999)).run(),
                 Status.WARNING,
                 "port 20999",
                 "spg99.compute.ports");

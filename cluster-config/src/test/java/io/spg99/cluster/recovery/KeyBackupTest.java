@@ -10,6 +10,7 @@ import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.rotation.StoredMasterKey;
+import io.spg99.cluster.site.RecoverySite;
 import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The parts of {@code backup keys} and {@code recover} that need no PostgreSQL. */
+/** The parts of {@code backup keys} and {@code recover} that need no PostgreSQL, on a real data directory. */
 class KeyBackupTest {
 
     private static final String WORDS = " correct horse ";
@@ -54,11 +55,12 @@ class KeyBackupTest {
     }
 
     private static Site dev(Path data) {
-        return Site.of(Optional.of(data), Optional.empty());
+        return RecoverySite.of(Optional.of(data), Optional.empty());
     }
 
     private Site configured(String settings) throws IOException {
-        return Site.of(Optional.empty(), Optional.of(Files.writeString(directory.resolve("node.conf"), settings)));
+        return RecoverySite.of(
+                Optional.empty(), Optional.of(Files.writeString(directory.resolve("node.conf"), settings)));
     }
 
     private static Passphrase typed(String... lines) {
@@ -93,7 +95,7 @@ class KeyBackupTest {
         assertRefused("has no keys", () -> KeyBackup.write(dev(directory), file, GIVEN, true, said::add));
         Path other = directory.resolve("other");
         try (DataDirectory restored = DataDirectory.open(DataDirectory.lock(other), false)) {
-            KeyFile.parse("f", Files.readString(file)).decrypt(WORDS).restore(restored);
+            KeyFile.parse("f", Files.readString(file)).decrypt(WORDS).restore(restored.root());
         }
         assertEquals(PlatformKeys.read(data, Map.of()), PlatformKeys.read(other, Map.of()));
     }

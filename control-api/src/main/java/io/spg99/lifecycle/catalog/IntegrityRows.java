@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IntegrityRows {
 
-    /** The system database is not in the list of databases. */
+    /** The system database, which is not in the list of databases. */
     public static final TimelineOwner SYSTEM = new TimelineOwner("system", "spg99", "spg99");
 
     /** A node must renew its claims well within this time. */

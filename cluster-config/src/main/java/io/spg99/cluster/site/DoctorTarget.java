@@ -1,0 +1,98 @@
+package io.spg99.cluster.site;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.doctor.Reachability;
+import io.spg99.cluster.doctor.Target;
+import io.spg99.cluster.input.Ports;
+import io.spg99.cluster.machine.LoopbackBinding;
+import io.spg99.cluster.machine.NodeFile;
+import io.spg99.cluster.node.ObjectStorage;
+import io.spg99.cluster.node.Role;
+import io.spg99.cluster.node.RoleIdentities;
+import io.spg99.cluster.node.SettingsFile;
+import io.spg99.storage.object.S3Settings;
+import io.spg99.storage.socket.PortRange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The node or the {@code dev} platform that {@code spg99 doctor} checks. */
+public record DoctorTarget(Optional<NodeFile> node, Path data, Config settings, Map<String, Integer> ports)
+        implements Target {
+
+    /** @throws UserError if the file has a mistake */
+    public static DoctorTarget ofNode(Path config) {
+        NodeFile file = NodeFile.read(config);
+        Config settings = SettingsFile.withDefaults(file.settings());
+        Map<String, Integer> ports = new LinkedHashMap<>();
+        ports.put("spg99.cluster.port", file.clusterPort());
+        ports.put("spg99.status.port", file.statusPort());
+        Stream.of(Role.CONTROL, Role.GATEWAY, Role.SAFEKEEPER, Role.PAGESERVER)
+                .filter(file.roles()::contains)
+                .map(role -> "spg99." + role.word() + ".port")
+                .forEach(path -> ports.put(path, settings.getInt(path)));
+        return new DoctorTarget(Optional.of(file), file.data().toAbsolutePath().normalize(), settings, ports);
+    }
+
+    /** @throws UserError if the file has a mistake */
+    public static DoctorTarget ofDev(Path data, Optional<Path> config, int httpPort, int gatewayPort) {
+        Map<String, Integer> ports = new LinkedHashMap<>();
+        ports.put("--http-port", httpPort);
+        ports.put("--gateway-port", gatewayPort);
+        Ports.requireDifferent(ports);
+        Config settings =
+                SettingsFile.withDefaults(config.map(SettingsFile::read).orElseGet(ConfigFactory::empty));
+        return new DoctorTarget(Optional.empty(), data.toAbsolutePath().normalize(), settings, ports);
+    }
+
+    private Set<Role> roles() {
+        return node.map(NodeFile::roles).orElse(Role.OF_NODES);
+    }
+
+    @Override
+    public boolean has(String role) {
+        return roles().stream().map(Role::word).anyMatch(role::equals);
+    }
+
+    @Override
+    public Set<String> certificates() {
+        return RoleIdentities.names(roles());
+    }
+
+    @Override
+    public PortRange computePorts() {
+        return SettingsFile.computePorts(settings);
+    }
+
+    @Override
+    public Optional<String> loopbackBinding(Reachability network) {
+        return node.flatMap(file -> LoopbackBinding.find(file, network));
+    }
+
+    @Override
+    public Optional<S3Settings> bucket() throws IOException {
+        return ObjectStorage.bucket(settings);
+    }
+
+    @Override
+    public boolean hasSharedObjects() throws IOException {
+        return DataDirectory.hasSharedObjects(data);
+    }
+
+    @Override
+    public void requireUsableDirectory() throws IOException {
+        DataDirectory.requireOurs(data);
+    }
+
+    /** The settings contain credentials. */
+    @Override
+    public String toString() {
+        return "DoctorTarget[data=" + data + "]";
+    }
+}

@@ -1,0 +1,169 @@
+package io.spg99.cluster.site;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.dev.DataDirectory;
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.machine.NodeFile;
+import io.spg99.cluster.node.Computes;
+import io.spg99.cluster.node.ImageFiles;
+import io.spg99.cluster.node.ObjectStorage;
+import io.spg99.cluster.node.Reachable;
+import io.spg99.cluster.node.SafekeeperHome;
+import io.spg99.cluster.node.SettingsFile;
+import io.spg99.cluster.recovery.Recoveries;
+import io.spg99.cluster.recovery.Site;
+import io.spg99.cluster.system.JournalAddress;
+import io.spg99.cluster.system.SystemTimeline;
+import io.spg99.compute.image.BaseImages;
+import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The node or the {@code dev} platform that {@code spg99 recover} and {@code spg99 backup keys} work on. */
+public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, String startCommand) implements Site {
+
+    private static final Path DEV_DATA = Path.of(".spg99");
+
+    private static final String S3 = "spg99.object-storage.s3.";
+
+    /**
+     * @param data of {@code --data}
+     * @param config of {@code --config}: a node's file, or the settings of {@code dev}
+     */
+    public static Site of(Optional<Path> data, Optional<Path> config) {
+        if (config.isPresent() && SettingsFile.isOfNode(config.get())) {
+            NodeFile node = NodeFile.read(config.get());
+            if (data.isPresent()) {
+                throw new UserError(
+                        "leave out --data: %s names the node's directory in spg99.node.data".formatted(config.get()));
+            }
+            return new RecoverySite(
+                    node.data().toAbsolutePath().normalize(),
+                    SettingsFile.withDefaults(node.settings()),
+                    Optional.of(node),
+                    "spg99 node --config " + quoted(config.get()));
+        }
+        return new RecoverySite(
+                data.orElse(DEV_DATA).toAbsolutePath().normalize(),
+                SettingsFile.withDefaults(config.map(SettingsFile::read).orElseGet(ConfigFactory::empty)),
+                Optional.empty(),
+                "spg99 dev" + data.map(path -> " --data " + quoted(path)).orElse("")
+                        + config.map(path -> " --config " + quoted(path)).orElse(""));
+    }
+
+    private static String quoted(Path path) {
+        String text = path.toString();
+        return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    @Override
+    public boolean hasOwnCatalog() {
+        return JournalAddress.named(settings).isPresent();
+    }
+
+    @Override
+    public Map<String, String> bucketSettings() {
+        Map<String, String> named = new TreeMap<>();
+        if (!ObjectStorage.isLocal(settings)) {
+            named.put("spg99.object-storage.kind", "s3");
+            for (String name : List.of("endpoint", "region", "bucket", "prefix")) {
+                named.put(S3 + name, settings.getString(S3 + name));
+            }
+            named.values().removeIf(String::isEmpty);
+        }
+        return named;
+    }
+
+    @Override
+    public String bucketName() {
+        return ObjectStorage.isLocal(settings)
+                ? DataDirectory.objects(data).toString()
+                : "s3://" + settings.getString(S3 + "bucket") + "/" + settings.getString(S3 + "prefix");
+    }
+
+    @Override
+    public Bucket readBucket() throws IOException {
+        return new Bucket(ObjectStorage.openForReading(settings, DataDirectory.objects(data)));
+    }
+
+    @Override
+    public Bucket writeBucket() throws IOException {
+        return new Bucket(ObjectStorage.open(settings, DataDirectory.objects(data)));
+    }
+
+    @Override
+    public Recoveries recoveries(ObjectStore bucket, TimelineId platform) {
+        return new SystemTimeline(bucket, platform);
+    }
+
+    @Override
+    public PostgresBinaries postgres(Path directory, OsUser user) throws IOException {
+        return Computes.postgres(settings, () -> PostgresBinaries.unpack(directory), directory, user);
+    }
+
+    @Override
+    public BaseFiles baseFiles(BaseImages images) {
+        return new ImageFiles(images);
+    }
+
+    @Override
+    public boolean answers(String address) {
+        return Reachable.is(address);
+    }
+
+    @Override
+    public Optional<Path> remainingWal() throws IOException {
+        for (SafekeeperId id : SafekeeperId.ALL) {
+            Path safekeeper = DataDirectory.safekeeper(data, id.value());
+            if (SafekeeperHome.hasWal(safekeeper)) {
+                return Optional.of(safekeeper);
+            }
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public Directory lock() {
+        return new LockedDirectory(DataDirectory.lockRemains(data));
+    }
+
+    private record LockedDirectory(DataDirectory.Locked locked) implements Directory {
+
+        @Override
+        public void prepare() throws IOException {
+            DataDirectory directory = DataDirectory.open(locked, false);
+            // The demo database is in the recovered catalog, unless the user had deleted it.
+            directory.demoMade();
+            for (SafekeeperId id : SafekeeperId.ALL) {
+                // They have no WAL, but a start that failed may have given them an identity.
+                FileTree.delete(directory.safekeeper(id.value()));
+            }
+        }
+
+        @Override
+        public void enterRecovery(int number) throws IOException {
+            DataDirectory.open(locked, false).enterRecovery(number);
+        }
+
+        @Override
+        public void close() {
+            locked.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "RecoverySite[data=" + data + "]";
+    }
+}

@@ -1,0 +1,73 @@
+package io.spg99.cluster.doctor;
+
+import io.spg99.storage.object.BucketProbe;
+import io.spg99.storage.object.S3Settings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Checks object storage, and compares the clock of its server with this machine's.
+ *
+ * @param writes whether to write and delete a scratch object too
+ */
+record BucketCheck(Target target, boolean writes, Clock clock) implements Check {
+
+    /** For each call. */
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    /** The check makes at most five calls. */
+    static final Duration LONGEST = LIMIT.multipliedBy(5);
+
+    @Override
+    public String name() {
+        return "bucket";
+    }
+
+    @Override
+    public List<Finding> run() throws IOException {
+        if (!target.has("compute") && !target.has("pageserver")) {
+            return List.of(ok("the roles of this node do not use object storage"));
+        }
+        Optional<S3Settings> settings;
+        try {
+            settings = target.bucket();
+        } catch (IOException e) {
+            return List.of(problem(String.valueOf(e.getMessage()), "correct the setting"));
+        }
+        return settings.isPresent() ? bucket(settings.get()) : List.of(directory());
+    }
+
+    private List<Finding> bucket(S3Settings settings) {
+        try (BucketProbe probe = new BucketProbe(settings, LIMIT)) {
+            Instant asked = clock.instant();
+            BucketProbe.Listing listing = probe.list();
+            Optional<Finding> time = listing.serverTime()
+                    .map(theirs -> ClockCheck.compare("the S3 server", theirs, asked, clock.instant()));
+            String works = writes ? "listing, conditional writes, ranged reads and deletion work" : "listing works";
+            Finding finding = listing.fault()
+                    .or(() -> writes ? probe.write() : Optional.empty())
+                    .map(fault -> problem(fault.cause(), fault.fix()))
+                    .orElseGet(() -> ok("%s in the bucket %s".formatted(works, settings.bucket())));
+            return Stream.concat(Stream.of(finding), time.stream()).toList();
+        }
+    }
+
+    private Finding directory() throws IOException {
+        Path objects = target.data().resolve("objects");
+        boolean hasPeers =
+                target.node().filter(file -> !file.otherSeeds().isEmpty()).isPresent();
+        return hasPeers && !(Files.isDirectory(target.data()) && target.hasSharedObjects())
+                ? warning(
+                        "object storage is the directory %s, which other machines do not seem to share"
+                                .formatted(objects),
+                        "set spg99.object-storage.kind = s3, or mount one shared directory there on all machines")
+                : ok("object storage is the directory " + objects);
+    }
+}

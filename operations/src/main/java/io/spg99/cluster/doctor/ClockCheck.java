@@ -1,0 +1,80 @@
+package io.spg99.cluster.doctor;
+
+import io.spg99.cluster.input.NodeAddresses;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Compares this machine's clock with the Date header of a seed's status port. */
+record ClockCheck(String seed, int statusPort, Clock clock) implements Check {
+
+    private static final String NAME = "clocks";
+
+    private static final int LIMIT_MILLIS = 10_000;
+
+    /** Times in logs, and the time of a restore, are off by this much. The header has whole seconds. */
+    private static final Duration NOTICEABLE = Duration.ofSeconds(2);
+
+    /** S3 rejects a request that is 15 minutes off. */
+    private static final Duration HARMFUL = Duration.ofMinutes(5);
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<Finding> run() {
+        String host = NodeAddresses.host(seed).orElseThrow();
+        Instant asked = clock.instant();
+        return List.of(time(host)
+                .map(theirs -> compare(host, theirs, asked, clock.instant()))
+                .orElseGet(() -> warning(
+                        "the clock of %s is unknown, because its status port %d does not answer"
+                                .formatted(host, statusPort),
+                        "check again when that node runs, with spg99.status.port open")));
+    }
+
+    private Optional<Instant> time(String host) {
+        try {
+            HttpURLConnection request = (HttpURLConnection) new URI("http://%s:%d/health".formatted(host, statusPort))
+                    .toURL()
+                    .openConnection(Proxy.NO_PROXY);
+            request.setConnectTimeout(LIMIT_MILLIS);
+            request.setReadTimeout(LIMIT_MILLIS);
+            request.setInstanceFollowRedirects(false);
+            try {
+                request.connect();
+                return Optional.of(request.getDate())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli);
+            } finally {
+                request.disconnect();
+            }
+        } catch (IOException | URISyntaxException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The other side read its clock between {@code asked} and {@code answered}, so a slow answer is no difference. */
+    static Finding compare(String other, Instant theirs, Instant asked, Instant answered) {
+        boolean ahead = theirs.isAfter(answered);
+        Duration difference = ahead ? Duration.between(answered, theirs) : Duration.between(theirs, asked);
+        if (difference.compareTo(NOTICEABLE) <= 0) {
+            return new Finding(NAME, Finding.Status.OK, "the clock of %s agrees with this one".formatted(other), "");
+        }
+        return new Finding(
+                NAME,
+                difference.compareTo(HARMFUL) < 0 ? Finding.Status.WARNING : Finding.Status.PROBLEM,
+                "the clock of %s is %d s %s this one"
+                        .formatted(other, difference.toSeconds(), ahead ? "ahead of" : "behind"),
+                "synchronize the clocks with NTP");
+    }
+}

@@ -1,0 +1,294 @@
+package io.spg99.cluster.recovery;
+
+import com.typesafe.config.ConfigUtil;
+import io.spg99.cluster.input.NodeAddresses;
+import io.spg99.cluster.input.TextFile;
+import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.recovery.Assessment.Verdict;
+import io.spg99.cluster.rotation.Rotations;
+import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.object.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code spg99 recover}. A check and a recovery begin alike: they recover the system database in an overlay, and
+ * report on each of its databases. A recovery then seals the system database in the bucket. The other databases are
+ * sealed by their actors, once the platform runs. All methods block.
+ */
+public final class Recovery {
+
+    static final String OWN_CATALOG = "'spg99 recover' does not work with spg99.catalog.url, because tenants and"
+            + " databases are then listed on that server and not in the bucket. Keep dumps of the databases";
+
+    static final String EARLIER_RELEASES =
+            "Earlier releases kept the newest WAL only on the Safekeepers: if two of those remain, start the platform"
+                    + " on them instead";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
+
+    /** A running platform deletes objects and databases during a check, so a problem counts only if it stays. */
+    private static final int CHECK_ROUNDS = 3;
+
+    /** After two of these, the bucket's catalog has what happened before the first round. */
+    private static final Duration ROUND_PAUSE = Duration.ofSeconds(5);
+
+    private final Site site;
+    private final PlatformKeys keys;
+    private final boolean replay;
+    private final boolean outdatedKeys;
+    private final Consumer<String> say;
+
+    private Recovery(Site site, PlatformKeys keys, boolean replay, boolean outdatedKeys, Consumer<String> say) {
+        this.site = site;
+        this.keys = keys;
+        this.replay = replay;
+        this.outdatedKeys = outdatedKeys;
+        this.say = say;
+    }
+
+    /**
+     * Reads the key file.
+     *
+     * @param replay each database is sealed in an overlay, instead of only having its objects checked
+     * @throws UserError here and in the other methods, if the user must change something first
+     */
+    public static Recovery open(Site site, Path keyFile, Passphrase passphrase, boolean replay, Consumer<String> say)
+            throws IOException {
+        if (site.hasOwnCatalog()) {
+            throw new UserError(OWN_CATALOG);
+        }
+        KeyFile file = KeyFile.parse(keyFile.toString(), TextFile.read("--keys", keyFile));
+        return new Recovery(site, file.decrypt(passphrase.read()), replay, false, say);
+    }
+
+    /** Returns a recovery that goes on if a key was rotated after the key file was saved. */
+    public Recovery withOutdatedKeys() {
+        return new Recovery(site, keys, replay, true, say);
+    }
+
+    /** Returns true if a recovery would bring back all that the platform had, but for its last seconds. */
+    public boolean check() throws IOException {
+        try (Site.Bucket bucket = openBucket();
+                Workspace workspace = Workspace.open(site, bucket.objects())) {
+            Report report = examine(bucket.objects(), workspace, CHECK_ROUNDS);
+            say.accept(
+                    report.hasProblem()
+                            ? "The check failed: a recovery would lose data. Nothing was changed."
+                            : "The check passed: the platform can be recovered. Nothing was changed.");
+            return !report.hasProblem();
+        }
+    }
+
+    /**
+     * It may be killed at any moment, and be repeated.
+     *
+     * @param force signs that the platform still runs are ignored
+     * @param confirmed is asked before anything is changed
+     * @return true if no database is lost
+     */
+    public boolean recover(boolean force, BooleanSupplier confirmed) throws IOException {
+        site.node().ifPresent(Recovery::requireFirst);
+        try (Site.Bucket bucket = openBucket();
+                Site.Directory directory = site.lock()) {
+            requireUnused(site.data());
+            if (!force) {
+                SignsOfLife.requireNoSeed(site);
+            }
+            try (Workspace workspace = Workspace.open(site, bucket.objects())) {
+                Report report = examine(bucket.objects(), workspace, 1);
+                if (!force) {
+                    SignsOfLife.requireQuiet(bucket.objects(), report, say);
+                }
+                say.accept("A recovery gives up all later commits, and the former nodes can never run again.");
+                if (!confirmed.getAsBoolean()) {
+                    throw new UserError("the recovery was not confirmed, so nothing was changed");
+                }
+                if (!force) {
+                    // The operator may have taken minutes, in which even an idle platform may have written.
+                    SignsOfLife.requireQuiet(bucket.objects(), report, line -> {});
+                }
+                store(report.survey(), workspace, directory);
+                sayNextSteps(report);
+                return report.count(Verdict.LOST) == 0;
+            }
+        }
+    }
+
+    private static void requireFirst(NodeAddresses node) {
+        if (!node.isFirst()) {
+            throw new UserError("only the first machine is recovered, and the others join it: this node needs the role"
+                    + " control, and its own address first in spg99.cluster.seeds");
+        }
+    }
+
+    private void requireUnused(Path data) throws IOException {
+        if (keys.conflictWith(data)) {
+            throw new UserError("%s has the keys of another platform: recover into an empty directory".formatted(data));
+        }
+        Optional<Path> wal = site.remainingWal();
+        if (wal.isPresent()) {
+            throw new UserError(("%s still has a Safekeeper's WAL. If two Safekeepers remain, start the platform on"
+                            + " them and lose nothing. Otherwise move that directory away, and run this again")
+                    .formatted(wal.get()));
+        }
+    }
+
+    /** Opens the bucket for reading, and makes sure that it has this platform. */
+    private Site.Bucket openBucket() throws IOException {
+        Site.Bucket bucket = site.readBucket();
+        try {
+            ObjectStore objects = bucket.objects();
+            if (site.recoveries(objects, keys.platform()).exists()) {
+                return bucket;
+            }
+            throw new UserError(site.bucketName()
+                    + (objects.listDirectories("system/").isEmpty()
+                            ? " is empty, or has no platform in it. "
+                            : " has another platform, not the one of this key file. ")
+                    + whereItWas());
+        } catch (IOException e) {
+            bucket.close();
+            throw new UserError("cannot read %s: %s".formatted(site.bucketName(), e.getMessage()));
+        } catch (RuntimeException e) {
+            bucket.close();
+            throw e;
+        }
+    }
+
+    private String whereItWas() {
+        if (keys.bucket().isEmpty()) {
+            return "The key file names no bucket: put the platform's directory 'objects' into the data directory, or"
+                    + " name its bucket in the file of --config";
+        }
+        return "When the keys were saved, the platform had these settings for the file of --config: "
+                + keys.bucket().entrySet().stream()
+                        .map(setting -> setting.getKey() + " = " + ConfigUtil.quoteString(setting.getValue()))
+                        .collect(Collectors.joining(", "));
+    }
+
+    /** A later round reads a newer catalog, and checks only the databases that had a problem or were not known. */
+    private Report examine(ObjectStore bucket, Workspace workspace, int rounds) throws IOException {
+        say.accept("Reading the catalog and the databases in %s …".formatted(site.bucketName()));
+        Recoveries system = site.recoveries(bucket, keys.platform());
+        DatabaseCheck check = new DatabaseCheck(bucket, workspace, replay);
+        Map<String, Assessment> assessments = new HashMap<>();
+        try (CatalogReader reader = new CatalogReader(site.settings())) {
+            for (int round = 1; ; round++) {
+                Survey survey;
+                try {
+                    survey = Survey.take(system, bucket, workspace, reader, keys, check);
+                } catch (IOException e) {
+                    if (round == rounds) {
+                        throw new IOException("the catalog cannot be recovered: " + e.getMessage(), e);
+                    }
+                    LOG.warn("the catalog cannot be recovered, trying again", e);
+                    continue;
+                }
+                assessments.values().removeIf(Assessment::isProblem);
+                List<CatalogReader.Entry> open = survey.databases().stream()
+                        .filter(entry -> !assessments.containsKey(entry.owner().databaseId()))
+                        .toList();
+                check.checkAll(open)
+                        .forEach(
+                                assessment -> assessments.put(assessment.owner().databaseId(), assessment));
+                Report report = new Report(
+                        survey,
+                        survey.databases().stream()
+                                .map(entry -> assessments.get(entry.owner().databaseId()))
+                                .toList());
+                if (!report.hasProblem() || round == rounds) {
+                    report.print(bucket, say);
+                    checkKeys(survey.keys(), survey.unreadable());
+                    return report;
+                }
+                say.accept("Something is missing. Checking again, because a running platform may be changing it …");
+                LockSupport.parkNanos(ROUND_PAUSE.toNanos());
+            }
+        }
+    }
+
+    /** @param unreadable how many of the catalog's secrets the key file cannot decrypt */
+    void checkKeys(Fingerprints catalog, long unreadable) throws IOException {
+        List<String> differences = keys.differences(catalog);
+        if (differences.isEmpty()) {
+            checkSecrets(unreadable);
+            return;
+        }
+        String cause = "the key file is outdated, because a key was rotated. " + String.join(" ", differences);
+        if (!outdatedKeys) {
+            throw new UserError(cause + " Use the file that was saved after the last rotation, or the one before it if"
+                    + " that rotation was only seconds before the bucket's last commit. If that file is lost, add"
+                    + " --outdated-keys");
+        }
+        say.accept("Warning: " + cause);
+    }
+
+    /** The bucket can end in the middle of a rotation: the catalog names the new key, but some rows need the old one. */
+    private void checkSecrets(long unreadable) {
+        if (unreadable == 0) {
+            return;
+        }
+        String cause = ("the catalog in the bucket has secrets that are encrypted with a master key that the key file"
+                        + " lacks (%d of them).")
+                .formatted(unreadable);
+        String repair = "run 'spg99 tenant rotate' for each tenant and 'spg99 db rotate' for each branch";
+        if (!outdatedKeys) {
+            throw new UserError(cause + " If the master key was just rotated, keep the earlier key file, and check"
+                    + " again in a minute. If this stays, " + repair
+                    + ". If the platform is lost, add --outdated-keys");
+        }
+        say.accept("Warning: " + cause + " Passwords still work for logins. After a recovery, " + repair + ".");
+    }
+
+    /**
+     * The keys come first, so that a start after an interruption cannot create another platform in this directory. The
+     * number comes last, because a node refuses to start with one that the bucket does not have.
+     */
+    private void store(Survey survey, Workspace workspace, Site.Directory directory) throws IOException {
+        keys.restore(site.data());
+        directory.prepare();
+        if (!keys.differences(survey.keys()).isEmpty()) {
+            Rotations.overruleCatalog(site.data());
+        }
+        try (Site.Bucket bucket = site.writeBucket()) {
+            Recoveries system = site.recoveries(bucket.objects(), keys.platform());
+            Sealed sealed =
+                    workspace.seal(bucket.objects(), survey.successor(), survey.source(), survey.end(), Survey.SYSTEM);
+            system.putSuccessor(survey.number(), new Base(sealed.image(), sealed.base()));
+            if (!system.base(survey.number()).timeline().timeline().equals(survey.successor())) {
+                throw new UserError("another 'spg99 recover' has just recovered this platform: run only one");
+            }
+        }
+        directory.enterRecovery(survey.number());
+    }
+
+    private void sayNextSteps(Report report) {
+        long lost = report.count(Verdict.LOST);
+        say.accept("");
+        say.accept("The platform is recovered into %s (recovery %d)%s."
+                .formatted(
+                        site.data(),
+                        report.survey().number(),
+                        lost == 0 ? "" : ", except for the databases marked FAILED"));
+        say.accept(outdatedKeys ? "Next:" : "Passwords, API keys and the CA are as before. Next:");
+        say.accept("  " + site.startCommand());
+        if (site.node().isPresent()) {
+            say.accept("Then add each other machine with an empty data directory: 'spg99 token create' here, and");
+            say.accept("'spg99 join' and 'spg99 node' there. Databases answer once two Safekeepers run.");
+        }
+    }
+}

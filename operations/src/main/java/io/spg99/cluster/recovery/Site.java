@@ -1,0 +1,84 @@
+package io.spg99.cluster.recovery;
+
+import com.typesafe.config.Config;
+import io.spg99.cluster.input.NodeAddresses;
+import io.spg99.compute.image.BaseImages;
+import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.S3ObjectStore;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/** The {@code dev} platform or the cluster node that a command works on. The server program implements it. */
+public interface Site {
+
+    Path data();
+
+    /** Returns the settings with their defaults. */
+    Config settings();
+
+    /** Returns empty for {@code spg99 dev}. */
+    Optional<? extends NodeAddresses> node();
+
+    /** Returns the command that starts the platform or the node. */
+    String startCommand();
+
+    /** Returns true if the catalog is on an external server. */
+    boolean hasOwnCatalog();
+
+    /** Returns the settings that say where the bucket is, without credentials; empty for a local directory. */
+    Map<String, String> bucketSettings();
+
+    /** Returns the bucket's name for messages. */
+    String bucketName();
+
+    /** Opening it writes nothing. */
+    Bucket readBucket() throws IOException;
+
+    Bucket writeBucket() throws IOException;
+
+    Recoveries recoveries(ObjectStore bucket, TimelineId platform);
+
+    /** Returns the PostgreSQL that the node would run, and unpacks it into the directory if necessary. */
+    PostgresBinaries postgres(Path directory, OsUser user) throws IOException;
+
+    BaseFiles baseFiles(BaseImages images);
+
+    /** Returns true if something listens at {@code host:port}. */
+    boolean answers(String address);
+
+    /** Returns a Safekeeper's directory that still has WAL, if there is one. */
+    Optional<Path> remainingWal() throws IOException;
+
+    /** Locks the data directory, of which any part may be missing. */
+    Directory lock();
+
+    /** The locked data directory. */
+    interface Directory extends AutoCloseable {
+
+        /** Makes the directory one of a platform, without a Safekeeper's identity and without a demo to create. */
+        void prepare() throws IOException;
+
+        /** Makes the prepared directory belong to a recovery. */
+        void enterRecovery(int number) throws IOException;
+
+        @Override
+        void close();
+    }
+
+    /** An open object store. */
+    record Bucket(ObjectStore objects) implements AutoCloseable {
+
+        @Override
+        public void close() {
+            if (objects instanceof S3ObjectStore s3) {
+                s3.close();
+            }
+        }
+    }
+}

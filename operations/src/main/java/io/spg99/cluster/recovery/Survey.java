@@ -1,0 +1,131 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.cluster.input.UserError;
+import io.spg99.lifecycle.catalog.PlatformKeyRows;
+import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.ArchiveEnd;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The result of recovering the system database in an overlay, which changes nothing in the bucket.
+ *
+ * @param number of the recovery that would be stored
+ * @param successor the system database's timeline in that recovery
+ * @param source the system database's timeline that it is made from
+ * @param catalog how far the system database is recovered
+ * @param timelines all that the system database and the databases use or have used
+ * @param keys those that the catalog names
+ * @param unreadable how many of the catalog's secrets the key file cannot decrypt
+ */
+record Survey(
+        int number,
+        TimelineId successor,
+        Base source,
+        Assessment catalog,
+        List<CatalogReader.Entry> databases,
+        Set<TimelineId> timelines,
+        Fingerprints keys,
+        long unreadable) {
+
+    private record Content(List<CatalogReader.Entry> databases, Fingerprints keys, long unreadable) {}
+
+    static final TimelineOwner SYSTEM =
+            new TimelineOwner(Recoveries.DATABASE_ID, Recoveries.DATABASE_NAME, Recoveries.DATABASE_NAME);
+
+    /** Blocks. */
+    static Survey take(
+            Recoveries system,
+            ObjectStore bucket,
+            Workspace workspace,
+            CatalogReader reader,
+            PlatformKeys keyFile,
+            DatabaseCheck check)
+            throws IOException {
+        int latest = system.latestRecovery();
+        int started = lastStarted(system, latest);
+        Base source = system.base(started);
+        TimelineBase timeline = source.timeline();
+        List<String> snapshots = new SnapshotStore(bucket, timeline.timeline()).names();
+        Lsn end = ArchiveEnd.of(bucket, timeline).end();
+        // A recovery that never started is continued if nothing has changed, so the command is safe to repeat.
+        boolean repeated = system.successorId(latest, timeline.timeline(), end)
+                .equals(system.base(latest).timeline().timeline());
+        int number = repeated ? latest : latest + 1;
+        TimelineId successor = system.successorId(number, timeline.timeline(), end);
+        try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
+            Sealed sealed = workspace.seal(rehearsal.objects(), successor, source, end, SYSTEM);
+            Content content = PrivateServer.read(
+                    workspace,
+                    rehearsal.objects(),
+                    sealed,
+                    Recoveries.DATABASE_NAME,
+                    connection -> new Content(
+                            reader.read(connection),
+                            PlatformKeyRows.fingerprints(connection),
+                            keyFile.unreadable(connection)));
+            List<CatalogReader.Entry> databases = content.databases();
+            boolean behind = snapshots.stream().map(SnapshotStore::endOf).anyMatch(end::isBefore);
+            Assessment catalog = new Assessment(
+                    SYSTEM,
+                    behind ? Assessment.Verdict.INCOMPLETE : Assessment.Verdict.RECOVERABLE,
+                    Optional.of(new Assessment.Reach(timeline, end, sealed.lastCommitAt())),
+                    behind ? "the bucket lacks the WAL of its newest snapshot" : "");
+            List<Damage> damage = new ArrayList<>(
+                    check.verify(SYSTEM, List.of(new StoredTimeline(source.image(), timeline, Lsn.ZERO, Lsn.ZERO))));
+            damage.addAll(system.damageOfRecord(started));
+            return new Survey(
+                    number,
+                    successor,
+                    source,
+                    catalog.with(damage),
+                    databases,
+                    timelines(system, latest, databases),
+                    content.keys(),
+                    content.unreadable());
+        } catch (SealRefusedException e) {
+            throw new UserError("the bucket has no complete state of the platform's catalog (%s). %s"
+                    .formatted(e.getMessage(), Recovery.EARLIER_RELEASES));
+        }
+    }
+
+    /** Returns where the source's WAL is cut. */
+    Lsn end() {
+        return catalog.reach().orElseThrow().end();
+    }
+
+    /** Nothing was written to a timeline that no Safekeeper has had, and its source has not been released. */
+    private static int lastStarted(Recoveries system, int latest) throws IOException {
+        int number = latest;
+        while (number > 0 && !system.isCreated(number)) {
+            number--;
+        }
+        return number;
+    }
+
+    private static Set<TimelineId> timelines(Recoveries system, int latest, List<CatalogReader.Entry> databases)
+            throws IOException {
+        Set<TimelineId> known = new HashSet<>();
+        for (int number = 0; number <= latest; number++) {
+            known.add(system.base(number).timeline().timeline());
+        }
+        known.addAll(system.deferredDeletions(lastStarted(system, latest)));
+        databases.forEach(entry -> entry.stored().ifPresent(stored -> known.addAll(stored.timelines())));
+        return known;
+    }
+}

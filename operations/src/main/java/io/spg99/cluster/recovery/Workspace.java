@@ -1,0 +1,160 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.cluster.input.UserError;
+import io.spg99.compute.image.BaseImages;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.nodes.pageserver.PageserverSettings;
+import io.spg99.nodes.pageserver.Sealer;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.OverlayStore;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A temporary directory with PostgreSQL and the base images, in which timelines are sealed. It shares nothing with a
+ * data directory, so no cache can hide what the bucket lacks. All methods block. Thread-safe.
+ */
+final class Workspace implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Workspace.class);
+
+    private final Path root;
+    private final OsUser user;
+    private final PostgresBinaries binaries;
+    private final Optional<ReadThroughLibrary> library;
+    private final PageserverSettings settings;
+    private final ObjectStore bucket;
+    private final BaseImages images;
+    private final BaseFiles baseFiles;
+
+    private Workspace(Path root, OsUser user, Site site, ObjectStore bucket) throws IOException {
+        this.root = root;
+        this.user = user;
+        this.bucket = bucket;
+        this.binaries = site.postgres(root.resolve("binaries"), user);
+        this.library = ReadThroughLibrary.install(binaries.home().resolveSibling("native"));
+        this.settings = PageserverSettings.defaults()
+                .withRedoDeadline(site.settings().getDuration("spg99.pageserver.redo-deadline"));
+        // Reading an image of an earlier release stores a copy of it.
+        this.images = new BaseImages(binaries, user, rehearse().objects(), root.resolve("images"));
+        this.baseFiles = site.baseFiles(images);
+    }
+
+    /** @param bucket is only read */
+    static Workspace open(Site site, ObjectStore bucket) throws IOException {
+        OsUser user = OsUser.forPostgres();
+        Path parent = Path.of(Optional.ofNullable(System.getenv("TMPDIR"))
+                .filter(name -> !name.isEmpty())
+                .orElse(System.getProperty("java.io.tmpdir")));
+        if (!Files.isWritable(parent) || !user.canReach(parent.toAbsolutePath())) {
+            throw new UserError("%s must be writable, and the user %s must be able to enter it: set TMPDIR to another"
+                            .formatted(parent, user.name())
+                    + " directory");
+        }
+        Path root = Files.createTempDirectory(parent.toAbsolutePath(), "spg99-");
+        try {
+            // PostgreSQL's user passes through. All data is in private directories below it.
+            Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
+            Workspace workspace = new Workspace(root, user, site, bucket);
+            // Ctrl-C must not leave copies of databases behind.
+            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(workspace::close));
+            return workspace;
+        } catch (IOException | RuntimeException e) {
+            FileTree.delete(root);
+            throw e;
+        }
+    }
+
+    /** A view of the bucket whose changes stay in a directory, which is deleted at the end. */
+    record Rehearsal(ObjectStore objects, Path directory) implements AutoCloseable {
+
+        @Override
+        public void close() throws IOException {
+            FileTree.delete(directory);
+        }
+    }
+
+    Rehearsal rehearse() throws IOException {
+        Path directory = newName();
+        return new Rehearsal(new OverlayStore(bucket, new LocalObjectStore(directory)), directory);
+    }
+
+    /** Returns a path in the workspace that nothing else uses. */
+    Path newName() {
+        return root.resolve(UUID.randomUUID().toString().substring(0, 13));
+    }
+
+    /** Makes a new timeline with everything that the source has up to {@code end}. */
+    Sealed seal(ObjectStore objects, TimelineId timeline, Base source, Lsn end, TimelineOwner owner)
+            throws IOException {
+        requireImage(source.image());
+        Path directory = newName();
+        try {
+            return Sealer.open(binaries, user, baseFiles, objects, library, directory, settings, Clock.systemUTC())
+                    .seal(new SealRequest(
+                            timeline,
+                            source.image(),
+                            source.timeline(),
+                            new SealRequest.Cut(end, Optional.of(end), Optional.empty()),
+                            Lsn.ZERO,
+                            SealRequest.Contents.UNCHANGED,
+                            owner));
+        } finally {
+            FileTree.delete(directory);
+        }
+    }
+
+    /** Fetches and verifies an image once. One that is missing must not be made again, because it would differ. */
+    void requireImage(String image) throws IOException {
+        String key = "images/" + image + ".tar.zst";
+        if (!bucket.exists(key) && !bucket.exists(key + ".copy")) {
+            throw new FileNotFoundException("the base image is missing: object=" + key);
+        }
+        images.files(image);
+    }
+
+    BaseImages images() {
+        return images;
+    }
+
+    PostgresBinaries binaries() {
+        return binaries;
+    }
+
+    OsUser user() {
+        return user;
+    }
+
+    @Override
+    public synchronized void close() {
+        if (!Files.exists(root)) {
+            return;
+        }
+        images.close();
+        try {
+            // A seal that is still running must lose all its files at once, and not store a part of them.
+            FileTree.delete(Files.move(root, root.resolveSibling(root.getFileName() + "-deleted")));
+        } catch (IOException e) {
+            LOG.warn("cannot delete a temporary directory: directory={}", root, e);
+        }
+    }
+}

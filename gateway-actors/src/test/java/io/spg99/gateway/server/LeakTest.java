@@ -14,6 +14,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -24,9 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Many clients take turns at random on few server connections, doing what changes a session: plainly, and in functions, triggers,
- * procedures and anonymous blocks, with names and values that change. Each has a model of what its session holds, which is compared
- * with what PostgreSQL shows it. Clients leave in the middle of anything and others come. One does nothing and must see nothing.
+ * Many clients take turns at random on few server connections, and change their sessions: directly, and in functions,
+ * triggers, procedures and anonymous blocks. Each client has a model of its session, which is compared with what
+ * PostgreSQL shows it. Clients leave at any point, and others come. One client changes nothing and must see nothing.
  */
 @Slow
 @ExtendWith(SharedPostgres.class)
@@ -37,7 +38,15 @@ class LeakTest {
     /** Clients that may be pinned at a time: the others must find a server connection. */
     private static final int MAX_PINNED = 4;
 
-    private static final int STEPS = Rounds.of(2_000, 100_000);
+    /** The steps run one after the other and take some milliseconds each, so the long form takes a few minutes. */
+    private static final int STEPS = Rounds.of(2_000, 20_000);
+
+    private static final String TEMPORARY_TABLES =
+            "(SELECT count(*) FROM pg_class WHERE relname = 'mine' AND relnamespace = pg_my_temp_schema())";
+    private static final String ADVISORY_LOCKS =
+            "(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid())";
+    private static final String CHANNELS = "(SELECT coalesce(string_agg(c, ','), '') FROM pg_listening_channels() c)";
+    private static final String SQL_STATEMENTS = "(SELECT count(*) FROM pg_prepared_statements WHERE from_sql)";
 
     private static final List<String> PATHS = List.of("a", "b, c", "\"D e\"", "public");
 
@@ -353,31 +362,28 @@ class LeakTest {
         execute(client, before + client.path + after);
     }
 
+    /** Reads all state in one query, because the round trips of the checks take most of the test's time. */
     private void check(int index, Client client) throws SQLException {
-        assertEquals(client.path, query(client, "SELECT current_setting('search_path')"), "search_path");
+        Map<String, @Nullable String> expected = new LinkedHashMap<>();
+        expected.put("current_setting('search_path')", client.path);
         for (String name : names) {
-            assertEquals(client.shown(name), query(client, "SELECT current_setting('" + name + "', true)"), name);
+            expected.put("current_setting('" + name + "', true)", client.shown(name));
         }
-        assertEquals(client.threshold, query(client, "SELECT public.show_limit()"), "threshold");
-        assertEquals(
-                client.temporary ? "1" : "0",
-                query(
-                        client,
-                        "SELECT count(*) FROM pg_class WHERE relname = 'mine' AND relnamespace = pg_my_temp_schema()"),
-                "temporary");
-        assertEquals(
-                client.locked ? "1" : "0",
-                query(client, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"),
-                "locks");
-        assertEquals(
-                // Both LISTEN and UNLISTEN wait for the commit.
-                (client.transaction ? client.listeningAtBegin : client.listening) ? "channel_" + index : "",
-                query(client, "SELECT coalesce(string_agg(c, ','), '') FROM pg_listening_channels() c"),
-                "channels");
-        assertEquals(
-                String.valueOf(client.prepared.size()),
-                query(client, "SELECT count(*) FROM pg_prepared_statements WHERE from_sql"),
-                "prepared");
+        expected.put("public.show_limit()", client.threshold);
+        expected.put(TEMPORARY_TABLES, client.temporary ? "1" : "0");
+        expected.put(ADVISORY_LOCKS, client.locked ? "1" : "0");
+        // Both LISTEN and UNLISTEN wait for the commit.
+        boolean listening = client.transaction ? client.listeningAtBegin : client.listening;
+        expected.put(CHANNELS, listening ? "channel_" + index : "");
+        expected.put(SQL_STATEMENTS, String.valueOf(client.prepared.size()));
+        try (Statement statement = client.connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT " + String.join(", ", expected.keySet()))) {
+            assertTrue(row.next());
+            int column = 1;
+            for (Map.Entry<String, @Nullable String> value : expected.entrySet()) {
+                assertEquals(value.getValue(), row.getString(column++), value.getKey());
+            }
+        }
         for (Map.Entry<String, Integer> prepared : client.prepared.entrySet()) {
             assertEquals(String.valueOf(prepared.getValue()), query(client, "EXECUTE " + prepared.getKey()));
         }

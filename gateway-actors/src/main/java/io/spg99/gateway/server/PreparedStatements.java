@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -257,16 +258,17 @@ final class PreparedStatements {
         if (present || statement.stale || !statement.carried) {
             return true;
         }
-        ByteBuf own = message.allocate(statement.server.body().length + 128);
+        byte[] body = statement.bodyToPrepareAgain();
+        ByteBuf own = message.allocate(body.length + 128);
         if (statement.unnamed) {
             server.rememberUnnamed(statement);
         } else {
             closeOnServer(statement.server);
             closeLeastRecentlyUsed();
-            copy = new StatementCopy(statement.server);
+            copy = new StatementCopy(statement);
             server.remember(copy);
         }
-        ClientMessages.parse(own, serverName(statement), statement.server.body());
+        ClientMessages.parse(own, serverName(statement), body);
         responses.add(new StatementReplies.OwnParse(statement, server));
         if (statement.described == 0) {
             message.insert(own);
@@ -338,7 +340,10 @@ final class PreparedStatements {
         if (refuseIfStale(statement, ResponseQueue.Kind.DESCRIBE_STATEMENT, nameStart, nameEnd)) {
             return true;
         }
-        expectDescription(ResponseQueue.Kind.DESCRIBE_STATEMENT, statement);
+        expectDescription(
+                ResponseQueue.Kind.DESCRIBE_STATEMENT,
+                statement,
+                types -> names.rememberParameterTypes(name, statement, types));
         if (!statement.unnamed) {
             message.rename(nameStart, nameEnd, statement.server.name());
         }
@@ -348,15 +353,16 @@ final class PreparedStatements {
     private void describePortal(String name) {
         ClientStatement ofPortal = bound;
         if (ofPortal != null && ofPortal.described == 0 && name.equals(boundPortal)) {
-            expectDescription(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal);
+            expectDescription(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal, none -> {});
         } else {
             responses.add(ResponseQueue.Kind.DESCRIBE_PORTAL);
         }
     }
 
-    private void expectDescription(ResponseQueue.Kind kind, ClientStatement statement) {
+    private void expectDescription(
+            ResponseQueue.Kind kind, ClientStatement statement, Consumer<byte[]> parameterTypes) {
         StatementCopy copy = message.server().copyOf(statement.server);
-        responses.add(new StatementReplies.ClientDescribe(kind, statement, copy));
+        responses.add(new StatementReplies.ClientDescribe(kind, statement, copy, parameterTypes));
     }
 
     /** @return false if an answer must arrive first */

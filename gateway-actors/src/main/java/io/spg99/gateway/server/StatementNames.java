@@ -91,6 +91,9 @@ final class StatementNames {
 
     private long textBytes;
 
+    /** The bytes that the types of their parameters take. */
+    private long parameterBytes;
+
     /** Statements that can be prepared on no other server connection. */
     private int uncarried;
 
@@ -104,7 +107,19 @@ final class StatementNames {
 
     /** Reserves the memory for one more name. */
     boolean reserveName() {
-        return count < MAX_NAMES && memory.resize(SessionMemory.Use.STATEMENT_NAMES, (count + 1) * NAME_BYTES);
+        return count < MAX_NAMES && reserve(NAME_BYTES);
+    }
+
+    /** Keeps the types that the client was given for a named statement, if there is room for them. */
+    void rememberParameterTypes(String name, ClientStatement statement, byte[] types) {
+        if (names.get(name) == statement && statement.parameterBytes() == 0 && reserve(types.length)) {
+            statement.rememberParameterTypes(types);
+            parameterBytes += types.length;
+        }
+    }
+
+    private boolean reserve(long moreBytes) {
+        return memory.resize(SessionMemory.Use.STATEMENT_NAMES, count * NAME_BYTES + parameterBytes + moreBytes);
     }
 
     boolean hasRoomForText(int bytes) {
@@ -137,7 +152,7 @@ final class StatementNames {
         change.give();
         count++;
         textBytes += statement.server.body().length;
-        server.remember(new StatementCopy(statement.server));
+        server.remember(new StatementCopy(statement));
         return new Given(change, server);
     }
 
@@ -179,7 +194,8 @@ final class StatementNames {
     private void release(ClientStatement statement) {
         count--;
         textBytes -= statement.server.body().length;
-        memory.resize(SessionMemory.Use.STATEMENT_NAMES, count * NAME_BYTES);
+        parameterBytes -= statement.parameterBytes();
+        reserve(0);
         statements.release(statement.server);
     }
 

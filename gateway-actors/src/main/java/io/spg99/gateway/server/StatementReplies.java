@@ -4,6 +4,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.ResponseQueue;
 import io.spg99.gateway.wire.SqlError;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Expected answers that keep the record of prepared statements in step with what the backend really did. */
@@ -35,9 +36,15 @@ final class StatementReplies {
     static final class ClientDescribe extends ResponseQueue.Expected {
         private final ClientStatement statement;
         private final @Nullable StatementCopy copy;
+        private final Consumer<byte[]> parameterTypes;
 
-        ClientDescribe(ResponseQueue.Kind kind, ClientStatement statement, @Nullable StatementCopy copy) {
+        ClientDescribe(
+                ResponseQueue.Kind kind,
+                ClientStatement statement,
+                @Nullable StatementCopy copy,
+                Consumer<byte[]> parameterTypes) {
             super(kind, false);
+            this.parameterTypes = parameterTypes;
             this.copy = copy;
             this.statement = statement;
         }
@@ -45,6 +52,14 @@ final class StatementReplies {
         @Override
         protected boolean looksAtDescription() {
             return true;
+        }
+
+        @Override
+        protected void describedParameters(byte[] types) {
+            parameterTypes.accept(types);
+            if (copy != null) {
+                copy.rememberParameterTypes(types);
+            }
         }
 
         @Override
@@ -112,6 +127,13 @@ final class StatementReplies {
         @Override
         protected boolean looksAtDescription() {
             return true;
+        }
+
+        @Override
+        protected void describedParameters(byte[] types) {
+            if (copy != null) {
+                copy.rememberParameterTypes(types);
+            }
         }
 
         @Override

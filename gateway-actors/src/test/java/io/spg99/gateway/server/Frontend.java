@@ -81,6 +81,17 @@ final class Frontend {
         });
     }
 
+    /** With one parameter in binary format. */
+    static byte[] bindBinary(String name, byte[] value) {
+        return message('B', out -> {
+            string(out, "");
+            string(out, name);
+            out.writeShort(1).writeShort(1);
+            out.writeShort(1).writeInt(value.length).writeBytes(value);
+            out.writeShort(0);
+        });
+    }
+
     static byte[] describe(char kind, String name) {
         return named('D', kind, name);
     }

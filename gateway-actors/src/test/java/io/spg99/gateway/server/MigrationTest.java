@@ -117,6 +117,25 @@ class MigrationTest extends TwoServerConnections {
     }
 
     @Test
+    void givenAParameterWhoseColumnGetsAnotherType_thenEachClientKeepsTheTypeThatItWasGiven() throws Exception {
+        String sql = "SELECT name FROM migrated WHERE id = $1";
+        byte[] asInt = Frontend.bindBinary("s", new byte[] {0, 0, 0, 1});
+        byte[] asBigint = Frontend.bindBinary("s", new byte[] {0, 0, 0, 0, 0, 0, 0, 1});
+        Session before = new Session().prepare("s", sql);
+        migrate("ALTER TABLE migrated ALTER id TYPE bigint");
+        Session after = new Session().prepare("s", sql);
+        Session undescribed = new Session();
+        undescribed.assertAnswer("", Frontend.parse("s", sql));
+
+        onBothServerConnections(() -> {
+            before.assertAnswer("old", asInt, Frontend.execute("", 0));
+            after.assertAnswer("old", asBigint, Frontend.execute("", 0));
+            before.assertAnswer("old", asInt, Frontend.execute("", 0));
+            undescribed.assertAnswer("old", asBigint, Frontend.execute("", 0));
+        });
+    }
+
+    @Test
     void givenADescribeOfAnEarlierPortal_thenItIsNotTakenForTheStatementBoundLast() throws Exception {
         Session client = new Session();
         client.assertAnswer(

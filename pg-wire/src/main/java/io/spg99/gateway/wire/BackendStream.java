@@ -4,6 +4,7 @@ import static io.spg99.gateway.wire.Protocol.HEADER_BYTES;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -243,7 +244,7 @@ public final class BackendStream {
             case Protocol.ERROR_RESPONSE, Protocol.NOTICE_RESPONSE -> Math.min(length + 1, INSPECT_BYTES);
             case Protocol.COMMAND_COMPLETE -> Math.min(length + 1, TAG_BYTES);
             case Protocol.PARAMETER_STATUS -> Math.min(length + 1, MAX_PARAMETER);
-            case Protocol.ROW_DESCRIPTION, Protocol.NO_DATA ->
+            case Protocol.PARAMETER_DESCRIPTION, Protocol.ROW_DESCRIPTION, Protocol.NO_DATA ->
                 responses.expectsDescription() ? Math.min(length + 1, DESCRIPTION_BYTES) : HEADER_BYTES;
             case Protocol.READY_FOR_QUERY -> HEADER_BYTES + 1;
             default -> HEADER_BYTES;
@@ -269,6 +270,12 @@ public final class BackendStream {
             case Protocol.COMMAND_COMPLETE -> onComplete(buffer, index, length);
             case Protocol.PARAMETER_STATUS -> {
                 return onParameter(buffer, index, length);
+            }
+            case Protocol.PARAMETER_DESCRIPTION -> {
+                int bytes = length - Integer.BYTES;
+                if (responses.expectsDescription() && bytes > Short.BYTES && length < DESCRIPTION_BYTES) {
+                    responses.describedParameters(ByteBufUtil.getBytes(buffer, index + HEADER_BYTES, bytes));
+                }
             }
             case Protocol.ROW_DESCRIPTION, Protocol.NO_DATA -> {
                 if (responses.expectsDescription()) {

@@ -61,6 +61,9 @@ public final class ResponseQueue {
             return false;
         }
 
+        /** The number and the types of a statement's parameters, if it has any, encoded as at the end of a Parse. */
+        protected void describedParameters(byte[] types) {}
+
         /** Fingerprint of the columns that a Describe is answered with; before {@link #answered}. */
         protected void described(long fingerprint) {}
 
@@ -165,6 +168,13 @@ public final class ResponseQueue {
     boolean expectsDescription() {
         Expected head = queue.peek();
         return head != null && head.looksAtDescription();
+    }
+
+    void describedParameters(byte[] types) {
+        Expected head = queue.peek();
+        if (head != null) {
+            head.describedParameters(types);
+        }
     }
 
     void described(long fingerprint) {

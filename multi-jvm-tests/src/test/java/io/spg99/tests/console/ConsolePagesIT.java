@@ -194,6 +194,38 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenDamage_whenTheOperatorFollowsTheNotice_thenThePageNamesTheDatabaseAndTheObject() {
+        List<?> problems = List.of(
+                Map.of("kind", "damage", "message", "damaged", "fix", "repair", "since", "2026-01-02T03:04:05Z"));
+        Map<String, ?> damage = Map.of(
+                "object",
+                "timelines/a/layers/b",
+                "problem",
+                "it is missing",
+                "effect",
+                "data",
+                "relations",
+                List.of(NASTY));
+        ObjectNode cluster = (ObjectNode) dev.api().get("/v2/cluster").body();
+        cluster.put("status", "degraded").putPOJO("problems", problems);
+        page("#/databases");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            answers.give(
+                    "/v2/damage",
+                    Map.of("items", List.of(Map.of("tenant", "acme", "database", "shop", "damage", List.of(damage)))));
+            answers.give("/v2/cluster", cluster);
+            answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
+            browser.see(".banner[data-status=degraded]", "Stored data is damaged");
+            browser.click(".banner a", "Cluster");
+            browser.see(".damage td", "acme/shop");
+            browser.see(".damage td", "timelines/a/layers/b");
+            browser.see(".damage td", "Current data; " + NASTY);
+            check();
+        }
+        assertEquals(List.of(), browser.complaints());
+    }
+
+    @Test
     void givenALostMachine_whenTheOperatorFollowsTheNotice_thenThePageNamesItAndOffersDrainAndRemove() {
         String since = "2026-01-02T03:04:05Z";
         List<?> problems = List.of(

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.thread.IoSupplier;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -198,10 +199,6 @@ final class KeyHolder {
         return control.orElseThrow(() -> new IOException("it is not a control node"));
     }
 
-    private interface Reading<T> {
-        T run() throws IOException;
-    }
-
     private interface Change {
         void run() throws IOException;
     }
@@ -226,10 +223,10 @@ final class KeyHolder {
         }
     }
 
-    private <T> T locked(Reading<T> work) throws IOException {
+    private <T> T locked(IoSupplier<T> work) throws IOException {
         lock.lock();
         try {
-            return work.run();
+            return work.get();
         } finally {
             lock.unlock();
         }

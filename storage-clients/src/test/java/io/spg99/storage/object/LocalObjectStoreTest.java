@@ -48,6 +48,14 @@ class LocalObjectStoreTest {
     }
 
     @Test
+    void givenAnObjectOrNone_whenReplaced_thenItHasTheNewContent() throws IOException {
+        for (byte[] content : List.of(new byte[] {1, 2}, new byte[] {3})) {
+            store.replace("repaired/a", Files.write(directory.resolve("file"), content));
+            assertArrayEquals(content, read("repaired/a"));
+        }
+    }
+
+    @Test
     void givenAName_whenPutTwice_thenTheFirstStays() throws IOException {
         assertTrue(store.putIfAbsent("images/a", new byte[] {1}));
         Path file = Files.write(directory.resolve("file"), new byte[] {2, 3});

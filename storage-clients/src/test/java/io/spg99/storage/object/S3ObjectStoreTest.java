@@ -121,6 +121,14 @@ class S3ObjectStoreTest {
     }
 
     @Test
+    void givenAnObjectOrNone_whenReplaced_thenItHasTheNewContent() throws IOException {
+        for (byte[] content : List.of(new byte[] {1, 2}, new byte[] {3})) {
+            store.replace("repaired/a", Files.write(directory.resolve("file"), content));
+            assertArrayEquals(content, read("repaired/a"));
+        }
+    }
+
+    @Test
     void givenALargeFile_whenPut_thenItGoesInPartsAndComesBackTheSame() throws IOException {
         byte[] content = new byte[S3ObjectStore.PART * 2 + 12_345];
         new Random(3).nextBytes(content);

@@ -25,6 +25,8 @@ import io.spg99.storage.integrity.Damage.Effect;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.Basebackup;
+import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -35,6 +37,7 @@ import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pin;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -425,11 +428,14 @@ class RepairTest {
 
     @ParameterizedTest
     @EnumSource(names = {"FLIPPED", "TRUNCATED"})
-    void aDamagedShutdownStateIsDeleted(Harm harm) throws IOException {
-        String key = keys(main, "estate/").getLast();
-        harm(key, harm);
-        assertFoundAndRepaired(main, key, harm);
-        assertFalse(timelines.objects.exists(key));
+    void aDamagedObjectThatAStartDoesNotNeedIsDeleted(Harm harm) throws IOException {
+        String start = PageKeys.startObject(main.id(), second.generation());
+        timelines.objects.putIfAbsent(start, Basebackup.NO_SNAPSHOT.encode());
+        for (String key : List.of(keys(main, "estate/").getLast(), start, SealedLogins.key(branch.id()))) {
+            harm(key, harm);
+            assertFoundAndRepaired(key.contains(main.id().value()) ? main : branch, key, harm);
+            assertFalse(timelines.objects.exists(key));
+        }
     }
 
     @Test

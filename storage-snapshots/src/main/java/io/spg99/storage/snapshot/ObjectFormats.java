@@ -24,6 +24,7 @@ public final class ObjectFormats {
 
     public static final Format MANIFEST = ManifestCodec::decode;
     public static final Format ORIGIN = Origin::decode;
+    public static final Format LOGINS = SealedLogins::decode;
     public static final Format PIN = Pin::decode;
     public static final Format SUMMARY = CommitCodec::decodeSummary;
     public static final Format NOTABLE = CommitCodec::decodeNotable;

@@ -60,13 +60,17 @@ public final class SealedLogins {
     public static Optional<List<RoleLogin>> read(ObjectStore objects, TimelineId timeline) throws IOException {
         String key = key(timeline);
         try (InputStream in = objects.open(key)) {
-            return Optional.of(Frames.parse(key, in.readNBytes(LONGEST), MAGIC, LONGEST, SealedLogins::logins));
+            return Optional.of(decode(key, in.readNBytes(LONGEST)));
         } catch (FileNotFoundException e) {
             return Optional.empty();
         } catch (CorruptSnapshotException e) {
             LOG.warn("ignoring the stored logins of a timeline: {}", e.getMessage());
             return Optional.empty();
         }
+    }
+
+    static List<RoleLogin> decode(String key, byte[] bytes) throws CorruptSnapshotException {
+        return Frames.parse(key, bytes, MAGIC, LONGEST, SealedLogins::logins);
     }
 
     private static List<RoleLogin> logins(BodyReader in) {

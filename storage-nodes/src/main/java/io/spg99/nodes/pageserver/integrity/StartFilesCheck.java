@@ -6,6 +6,7 @@ import io.spg99.storage.integrity.Damage.Kind;
 import io.spg99.storage.pages.Basebackup;
 import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.util.List;
@@ -48,6 +49,8 @@ final class StartFilesCheck {
         hints(pass, PageKeys.shutdownStates(timeline), ObjectFormats.COMPRESSED);
         hints(pass, PageKeys.prewarmLists(timeline), ObjectFormats.COMPRESSED);
         hints(pass, PageKeys.startObjects(timeline), (key, bytes) -> Basebackup.decode(bytes));
+        // The catalog has taken these logins before the timeline was used.
+        hints(pass, SealedLogins.key(timeline), ObjectFormats.LOGINS);
     }
 
     private static void hints(Pass pass, String prefix, ObjectFormats.Format format) throws IOException {

@@ -137,7 +137,7 @@ class IntegrityIT {
     }
 
     /** Returns the report, or that of a scrub which has followed it. */
-    private static JsonNode run(ApiClient api, String path, String action) {
+    static JsonNode run(ApiClient api, String path, String action) {
         assertEquals(202, api.post(path + "/" + action, "{}").status());
         JsonNode report = Awaitility.await(action)
                 .atMost(Limits.HANG)

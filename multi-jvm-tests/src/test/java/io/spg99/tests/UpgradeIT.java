@@ -10,6 +10,8 @@ import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -57,6 +59,9 @@ class UpgradeIT {
             stopped.at(dev.jdbcUrl("stopped")).verify();
             killed.at(dev.jdbcUrl("killed")).verify();
             later = fill(dev, "later");
+            assertNoDamage(dev, "/v2/tenants/demo/dbs/stopped");
+            assertNoDamage(dev, "/v2/tenants/demo/dbs/killed");
+            assertNoDamage(dev, "/v2/system-database");
         }
         try (DevProcess old = DevProcess.startOtherBuild(previous, data)) {
             stopped.at(old.jdbcUrl("stopped")).verify();
@@ -93,6 +98,23 @@ class UpgradeIT {
             ledger.at(dev.jdbcUrl("killed")).verify();
             ledger.at(dev.jdbcUrl("preview")).verify();
         }
+    }
+
+    /**
+     * What an earlier release did not write must not count as damage, once its last WAL is archived. Its kill may
+     * have come between a manifest and the copy of that.
+     */
+    private static void assertNoDamage(DevProcess dev, String database) {
+        Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+            List<String> damaged = IntegrityIT.run(dev.api(), database, "verify")
+                    .path("damage")
+                    .findValuesAsText("object");
+            assertEquals(
+                    List.of(),
+                    damaged.stream()
+                            .filter(key -> !key.contains("/snapshot-copies/"))
+                            .toList());
+        });
     }
 
     /** Creates a database and commits transfers in it. The ledger that is returned has no clients left. */

@@ -8,10 +8,19 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.HistoryCommand;
+import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,7 +34,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 import org.junit.jupiter.api.Test;
 
-/** A platform in one process never serializes the messages of {@link BucketService}. */
+/** A platform in one process never serializes the messages of {@link BucketService}, or of a verification. */
 class BucketMessagesTest {
 
     @Test
@@ -35,7 +44,9 @@ class BucketMessagesTest {
         ActorSystem system = ActorSystem.create("adoption", config);
         try {
             Serialization serialization = SerializationExtension.get(system);
-            for (Object message : messages(Adapter.toTyped(system.deadLetters()))) {
+            List<Object> messages = new ArrayList<>(messages(Adapter.toTyped(system.deadLetters())));
+            messages.addAll(ofVerification(Adapter.toTyped(system.deadLetters())));
+            for (Object message : messages) {
                 Serializer serializer = serialization.findSerializerFor(message);
                 byte[] sent = serialization.serialize(message).get();
 
@@ -53,6 +64,22 @@ class BucketMessagesTest {
         } finally {
             system.terminate();
         }
+    }
+
+    /** The report has the longest names that PostgreSQL allows, and more of everything than it keeps. */
+    private static List<Object> ofVerification(ActorRef<HistoryAnswer> replyTo) {
+        TimelineBase base = new TimelineBase(new TimelineId("a".repeat(32)), 7, 4 << 20, Lsn.ZERO, new byte[] {1, 2});
+        Inspection inspection = new Inspection(
+                Inspection.Mode.REPAIR,
+                new TimelineOwner("db1", "acme", "shop"),
+                List.of(new StoredTimeline("image", base, Lsn.parse("0/500000"), Lsn.ZERO)));
+        Damage repaired = Damage.of("k".repeat(150), Damage.Kind.RUN_TABLES, "p".repeat(200), Damage.Effect.DATA)
+                .withFiles(Collections.nCopies(1000, "base/4294967295/4294967295_fsm.1000"))
+                .withRemedy("r".repeat(100_000));
+        Damage left = repaired.withRelations(Collections.nCopies(1000, "materialized view " + "n".repeat(131)));
+        IntegrityReport report =
+                IntegrityReport.of(1, 1, Collections.nCopies(1000, left), Collections.nCopies(1000, repaired));
+        return List.of(new HistoryCommand.Inspect(inspection, replyTo), new HistoryAnswer.Inspected(report));
     }
 
     private static List<Object> messages(ActorRef<BucketService.Answer> replyTo) {

@@ -25,6 +25,9 @@ public record Damage(
     /** With this limit, a report fits into one message between nodes. */
     private static final int MOST_NAMES = 20;
 
+    /** A remedy may quote the log of a server. */
+    private static final int LONGEST_REMEDY = 1000;
+
     /** A repair takes the kinds in this order, because the later ones are rebuilt with the earlier ones. */
     public enum Kind {
         SYSTEM_RECORD,
@@ -86,7 +89,14 @@ public record Damage(
 
     /** Returns a shorter form for a report. Until then the lists are complete. */
     Damage abbreviated() {
-        return new Damage(object, kind, problem, effect, first(files), first(relations), remedy);
+        return new Damage(
+                object,
+                kind,
+                problem,
+                effect,
+                first(files),
+                first(relations),
+                remedy.substring(0, Math.min(remedy.length(), LONGEST_REMEDY)));
     }
 
     private static List<String> first(List<String> names) {

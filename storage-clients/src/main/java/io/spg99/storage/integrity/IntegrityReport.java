@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public record IntegrityReport(long objects, long bytes, int damaged, List<Damage> damage, List<Damage> repaired) {
 
     /** With this limit, a report fits into one message between nodes. */
-    private static final int MOST_LISTED = 40;
+    private static final int MOST_LISTED = 25;
 
     public IntegrityReport {
         damage = List.copyOf(damage);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The disk fills up under the PostgreSQL of journal and catalog. It needs a cluster of its own, so it is not in every build. */
+/** The disk of the system database fills up. This needs a cluster of its own, so it is not in every build. */
 @LongRunning
 @Tag("share-8")
 @Isolated
@@ -34,7 +35,7 @@ class SystemDiskIT {
 
     private static final int DISK_MEGABYTES = 400;
     private static final int DATABASES = 5;
-    private static final int NEWCOMERS = 10;
+    private static final int NEWCOMERS = Rounds.of(4, 10);
 
     private static int systemMachine(MachineCluster cluster) {
         return IntStream.rangeClosed(1, MachineCluster.CONTROLS)
@@ -67,6 +68,10 @@ class SystemDiskIT {
             }
             Figures.report("the same before", newcomers(cluster, "early"));
             int full = systemMachine(cluster);
+            // A writer on the full disk crashes and starts elsewhere, so its machine must be known before.
+            List<Integer> writers = IntStream.range(0, DATABASES)
+                    .mapToObj(i -> cluster.writersMachine(1, "bank", "busy" + i))
+                    .toList();
             Path directory = cluster.postgresDirectory(full);
             SmallDisk.Filler filler = SmallDisk.fill(
                     SmallDisk.seenBy(cluster.node(full).pid(), directory).resolve("filler"));
@@ -78,7 +83,7 @@ class SystemDiskIT {
                 ledger.awaitProgress(50);
                 ledger.stop();
                 ledger.verify();
-                if (cluster.writersMachine(1, "bank", "busy" + i) != full) {
+                if (writers.get(i) != full) {
                     assertEquals(Map.of(), ledger.failures());
                 }
             }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -37,6 +38,7 @@ import org.postgresql.PGConnection;
 
 /** Clients that share server connections: what each of them sees, and who has to wait. */
 @ExtendWith(SharedPostgres.class)
+@Slow
 class PoolingTest {
 
     private static final String SESSION_MODE = "-c spg99.pool_mode=session";

@@ -14,6 +14,7 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.TestFactory;
  * requests are found by reflection, so a new one is tested too. Sharding sends {@link Database.Leave} both to passivate
  * an actor and to move its shard.
  */
+@Slow
 class EveryRequestIsAnsweredTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);

@@ -82,6 +82,7 @@ final class PageServices implements AutoCloseable {
     private Optional<PageService> of(TimelineId timeline) {
         return pageservers
                 .of(timeline)
+                .filter(pageserver -> enabled)
                 .map(pageserver -> pageserver.path().address())
                 .flatMap(this::at);
     }

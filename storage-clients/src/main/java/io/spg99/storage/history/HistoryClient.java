@@ -30,13 +30,14 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  */
 public final class HistoryClient implements TimelineHistories {
 
-    /** Pageservers of earlier releases do not register under this key, so they get no message that they cannot read. */
+    /** Pageservers of releases without branches do not register under this key, because they cannot read its messages. */
     public static final ServiceKey<HistoryCommand> KEY = ServiceKey.create(HistoryCommand.class, "spg99-history");
 
     /** A service answers within this time, if only with {@link HistoryAnswer.Working}. */
     public static final Duration ANSWER_TIME = Duration.ofSeconds(2);
 
     private static final Duration SILENCE = ANSWER_TIME.multipliedBy(3);
+    private static final String SILENT = "the Pageserver has not answered for " + SILENCE.toSeconds() + " s";
 
     /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
     private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
@@ -108,7 +109,15 @@ public final class HistoryClient implements TimelineHistories {
                 ? ANY_TIMELINE
                 : inspection.timelines().getFirst().id();
         return ask(timeline, HistoryAnswer.Inspected.class, replyTo -> new HistoryCommand.Inspect(inspection, replyTo))
-                .thenApply(HistoryAnswer.Inspected::report);
+                .thenApply(HistoryAnswer.Inspected::report)
+                .exceptionallyCompose(failure -> CompletableFuture.failedStage(withUpgradeHint(failure)));
+    }
+
+    /** A Pageserver of format 3 drops the request, because it cannot read it. */
+    private static Throwable withUpgradeHint(Throwable failure) {
+        return failure.getCause() instanceof IOException cause && SILENT.equals(cause.getMessage())
+                ? new IOException(SILENT + ": check that it runs, and that it was upgraded")
+                : failure;
     }
 
     private <T> CompletionStage<T> ask(
@@ -118,8 +127,7 @@ public final class HistoryClient implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
         }
         return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
-                .exceptionally(failure ->
-                        new HistoryAnswer.Failed("the Pageserver has not answered for " + SILENCE.toSeconds() + " s"))
+                .exceptionally(failure -> new HistoryAnswer.Failed(SILENT))
                 .thenCompose(answer -> {
                     if (answer instanceof HistoryAnswer.Failed failed) {
                         return CompletableFuture.failedStage(new IOException(failed.reason()));

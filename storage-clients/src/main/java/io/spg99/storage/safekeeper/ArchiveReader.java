@@ -1,6 +1,7 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.storage.safekeeper.ArchivedWal.Kind;
+import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -93,7 +94,8 @@ final class ArchiveReader implements WalSink {
     /** Reads until the listing has no more, or one of its objects is gone. */
     private void readListed(ArchiveListing listing) throws IOException {
         for (List<Part> parts = nextParts(listing); !parts.isEmpty(); parts = nextParts(listing)) {
-            for (Optional<byte[]> part : Parallel.map(parts, objects.parallelism(), this::readIfPresent)) {
+            for (IoSupplier<Optional<byte[]>> result : Parallel.map(parts, objects.parallelism(), this::readAhead)) {
+                Optional<byte[]> part = result.get();
                 if (part.isEmpty()) {
                     return;
                 }
@@ -121,6 +123,18 @@ final class ArchiveReader implements WalSink {
             at = end;
         }
         return parts;
+    }
+
+    /** Damage is reported when its turn comes, because the sink may need only the WAL before it. */
+    private IoSupplier<Optional<byte[]>> readAhead(Part part) throws IOException {
+        try {
+            Optional<byte[]> bytes = readIfPresent(part);
+            return () -> bytes;
+        } catch (DamagedWalException e) {
+            return () -> {
+                throw e;
+            };
+        }
     }
 
     private Optional<byte[]> readIfPresent(Part part) throws IOException {

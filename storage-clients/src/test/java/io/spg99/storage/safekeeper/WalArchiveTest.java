@@ -297,6 +297,23 @@ class WalArchiveTest {
     }
 
     @Test
+    void givenADamagedObject_whenRead_thenTheSinkHasTheWalBeforeIt() throws IOException {
+        store(HISTORY, at(2, 300));
+        ArchivedWal last = archive.objects().list().tails().getLast();
+        bucket.objects.put(last.key(), new byte[] {1});
+        AtomicLong passed = new AtomicLong();
+        assertThrows(
+                DamagedWalException.class,
+                () -> archive.read(
+                        BASE,
+                        HISTORY,
+                        at(1, 100),
+                        at(2, 100),
+                        (position, bytes) -> passed.addAndGet(bytes.remaining())));
+        assertEquals(last.from().minus(at(1, 100)), passed.get());
+    }
+
+    @Test
     void givenRandomTextInAHistoryFile_whenTheEndIsRead_thenItIsALineageOrAnErrorThatNamesTheFile() throws IOException {
         WalHistory history = HISTORY.append(7, at(1, 50));
         store(history, at(1, 80));

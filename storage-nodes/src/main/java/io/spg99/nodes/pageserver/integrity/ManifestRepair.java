@@ -63,7 +63,7 @@ final class ManifestRepair {
     }
 
     private Optional<byte[]> fromStartObject() {
-        int generation = Integer.parseUnsignedInt(name.substring(name.indexOf('-') + 1), 16);
+        int generation = SnapshotStore.generationOf(name);
         try (InputStream in = tools.objects().open(PageKeys.startObject(timeline.id(), generation))) {
             Optional<byte[]> manifest = Basebackup.decode(in.readAllBytes()).object(store.manifests() + name);
             ObjectFormats.MANIFEST.decode(name, manifest.orElse(new byte[0]));

@@ -151,11 +151,11 @@ groups:
           description: A commit has waited {{ $value | humanizeDuration }} for its copy in object storage.
           runbook_url: operations/alerts.md#spg99archivelagging
       - alert: Spg99ObjectDamaged
-        expr: max by (job, database_id, object, effect) (spg99_damaged_objects) > 0
+        expr: max by (job, database, object, effect) (spg99_damaged_objects) > 0
         labels:
           severity: critical
         annotations:
-          summary: Database {{ $labels.database_id }} has a damaged object
+          summary: Database {{ $labels.database }} has a damaged object
           description: The object {{ $labels.object }} is missing, or is not what was written.
           runbook_url: operations/alerts.md#spg99objectdamaged
       - alert: Spg99ScrubLate

@@ -255,7 +255,7 @@ tests:
 
   - interval: 1m
     input_series:
-      - series: 'spg99_damaged_objects{job="spg99", instance="db1", database_id="a1", object="k", effect="data"}'
+      - series: 'spg99_damaged_objects{job="spg99", instance="db1", database="a1", object="k", effect="data"}'
         values: _x10 1+0x39 stale
       - *up
     promql_expr_test:
@@ -263,7 +263,7 @@ tests:
       - expr: *firing
         eval_time: 10m
         exp_samples:
-          - labels: '{alertname="Spg99ObjectDamaged", job="spg99", database_id="a1", object="k", effect="data"}'
+          - labels: '{alertname="Spg99ObjectDamaged", job="spg99", database="a1", object="k", effect="data"}'
             value: 1
       - {expr: *firing, eval_time: 50m}
 

@@ -28,7 +28,7 @@ class MonitoringIT {
 
     /** These need a fault or a bucket. {@link ReferencePagesTest} holds the reference page to the code. */
     private static final Set<String> CONDITIONAL =
-            Set.of("spg99_health_problems", "spg99_object_storage_requests_total");
+            Set.of("spg99_health_problems", "spg99_damaged_objects", "spg99_object_storage_requests_total");
 
     private static final String COMMITS = "spg99_commit_latency_seconds_count";
 

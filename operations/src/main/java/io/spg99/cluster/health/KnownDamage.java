@@ -42,7 +42,7 @@ public final class KnownDamage {
                     .limit(MOST_OBJECTS)
                     .forEach(damage -> series.put(
                             Tags.of(
-                                    "database_id",
+                                    "database",
                                     id,
                                     "object",
                                     damage.object(),

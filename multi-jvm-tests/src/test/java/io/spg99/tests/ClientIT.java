@@ -203,8 +203,13 @@ class ClientIT {
             }
             Outcome outcome = place.equals("pipe") ? pipe(command) : terminal(command, "");
             assertEquals(0, outcome.exitCode(), command + outcome);
+            // An empty list has no table, and the command says so on standard error.
+            boolean emptyList = form.equals("table")
+                    && List.of("timelines list O", "db damage O").contains(call);
             assertFalse(
-                    outcome.out().isBlank() && !call.startsWith("apply") && !call.startsWith("logs"),
+                    (emptyList ? outcome.err() + outcome.out() : outcome.out()).isBlank()
+                            && !call.startsWith("apply")
+                            && !call.startsWith("logs"),
                     command + outcome);
             if (form.equals("json") && !call.startsWith("psql") && !call.startsWith("events")) {
                 new ObjectMapper().readTree(outcome.out());

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -38,11 +39,14 @@ class ComputeGenerationTest {
         for (int generation : new int[] {2, 3, 7}) {
             TestDatabase.Run generationRun = database.start(generation);
             TestDatabase.Serving configured = generationRun.configured();
+            List<String> phases = new ArrayList<>(configured.phases().keySet());
+            // The files and the WAL are written at the same time, so either may be reported first.
+            Collections.sort(phases.subList(1, 3));
             assertEquals(
                     generation == 2
                             ? List.of("image", "files", "wal", "postgres", "configure")
                             : List.of("image", "files", "wal", "postgres"),
-                    List.copyOf(configured.phases().keySet()));
+                    phases);
             try (Connection client = database.connect(configured.writer())) {
                 assertEquals(Integer.toString(generation), ask(client, TLI));
                 run(client, "CREATE TABLE IF NOT EXISTS ledger (n int)");

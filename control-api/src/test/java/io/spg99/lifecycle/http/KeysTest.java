@@ -67,6 +67,7 @@ class KeysTest {
                 .replace("{database}", "app")
                 .replace("{key}", "current")
                 .replace("{node}", "db1")
+                .replace("{timeline}", "a".repeat(32))
                 .replace("{query}", "1");
     }
 
@@ -80,8 +81,8 @@ class KeysTest {
             }
             String request = route.method().value() + " " + path(route, "looked_at");
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
-            boolean looks =
-                    route.method().value().equals("GET") && !route.pattern().matches(".*(credentials|rotation).*");
+            boolean looks = route.method().value().equals("GET")
+                    && !route.pattern().matches(".*(credentials|rotation|timelines).*");
             assertEquals(looks ? 200 : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

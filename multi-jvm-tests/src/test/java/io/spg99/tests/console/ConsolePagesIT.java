@@ -24,6 +24,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -486,8 +487,13 @@ class ConsolePagesIT {
         DataTabs shop = new DataTabs(browser, dev.api(), "shop");
         String countRows = "SELECT count(*) || ' sales' FROM " + NASTY_NAME;
         shop.sql("CREATE TABLE " + NASTY_NAME + " AS SELECT generate_series(1, 5000) AS id");
-        long live = dev.api().database("demo", "shop").path("live_bytes").asLong();
-        assertTrue(live > 100_000, "rows that are only in the WAL count as live data: " + live);
+        // Rows that are only in the WAL count as live data, once the quorum has reported their position.
+        dev.api()
+                .awaitDatabase(
+                        "demo",
+                        "shop",
+                        Duration.ofMinutes(2),
+                        view -> view.path("live_bytes").asLong() > 100_000);
         shop.sql("CREATE USER leaver PASSWORD 'leaked-password'");
         shop.sql("DELETE FROM " + NASTY_NAME);
         shop.sql("DROP USER leaver");

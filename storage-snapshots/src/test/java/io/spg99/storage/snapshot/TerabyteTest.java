@@ -156,7 +156,7 @@ class TerabyteTest {
         assertTrue(store.publish(made, before));
 
         assertEquals(12, counting.calls.get(), "2 to find the snapshot, 1 table, 5 stores, 4 checks");
-        assertEquals(6, counting.namesListed.get(), "twice the manifest, and twice the two new objects");
+        assertEquals(8, counting.namesListed.get(), "twice the manifest, and twice the three new objects");
         assertTrue(counting.bytesWritten.get() < 300_000, "bytes=" + counting.bytesWritten);
         assertEquals(counting.bytesWritten.get(), store.addedBytes());
         SnapshotRetention.collect(store, made.madeAtMillis() + 1, Duration.ZERO);

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  *
  * @param prefix with one character for each byte
  */
-record CondaPrefix(String prefix) {
+public record CondaPrefix(String prefix) {
 
     private static final int PLACEHOLDER_BYTES = 255;
 
@@ -38,7 +38,7 @@ record CondaPrefix(String prefix) {
     }
 
     /** Returns a program of the same size that looks for its files in {@code directory}. */
-    byte[] replace(byte[] program, Path directory) throws IOException {
+    public byte[] replace(byte[] program, Path directory) throws IOException {
         String target = characters(directory.toString().getBytes(StandardCharsets.UTF_8));
         if (target.length() > PLACEHOLDER_BYTES) {
             throw new IOException("conda's PostgreSQL cannot run in a directory whose path has more than "

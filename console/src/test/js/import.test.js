@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { decode, findDelimiter, findEncoding, findHeader, records } from './spreadsheet.js';
 import { findConventions, prepare, survey } from './upload.js';
 
-const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D' };
+const CATEGORIES = { text: 'S', bigint: 'N', numeric: 'N', boolean: 'B', date: 'D', timestamp: 'D', timestamptz: 'D' };
 
 /** As the dialog does it for a new table. */
 async function read(file, chosen = {}) {
@@ -43,6 +43,17 @@ test('every way to save a sheet gives the same rows', async () => {
   }
   assert.equal((await read(Buffer.from('name;city\nJosé;Köln\nà;Größe\n', 'latin1'))).csv, '"name","city"\n"José","Köln"\n"à","Größe"\n');
   assert.equal((await read('amount\n1,5\n2,25\n')).csv, '"amount"\n"1.5"\n"2.25"\n');
+});
+
+test('dates with the name of the month make columns of dates', async () => {
+  const { csv, types } = await read('a;b;c\n14 Mar 2026;14-Mar-26 2:05 PM;Sat, 14 Mar 2026 14:05:00 GMT\n1 мая 2026 г.;Mar 15, 2026;1 May 2026 9:00 UTC+3\n');
+  assert.deepEqual(types, ['date', 'timestamp', 'timestamptz']);
+  assert.equal(csv, '"a","b","c"\n"2026-03-14","2026-03-14 14:05","2026-03-14 14:05:00+00:00"\n"2026-05-01","2026-03-15","2026-05-01 09:00+03:00"\n');
+  assert.equal((await read('x,14 Mar 2026\ny,15 Mar 2026\n')).csv.split('\n').length, 4, 'a first row with a date is no header');
+  assert.match((await read('a\n14-Mar-65\n', { firstYear: 1927 })).csv, /"1965-03-14"/);
+  assert.match((await read('a\n26-Mar-14\n', { date: 'ymd' })).csv, /"2026-03-14"/);
+  // A name says nothing about the order of another cell's numbers.
+  await assert.rejects(read('a\n14 Mar 2026\n01/02/2026\n'), { word: 'csv_which_date', parts: { line: 3, column: 'a', value: '01/02/2026' } });
 });
 
 test('digits and empty texts are kept', async () => {

@@ -17,7 +17,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ModulesTest {
 
     @ParameterizedTest
-    @ValueSource(strings = {"contact.test.js", "history.test.js", "import.test.js", "kept.test.js"})
+    @ValueSource(
+            strings = {
+                "contact.test.js",
+                "dates.test.js",
+                "history.test.js",
+                "import.test.js",
+                "kept.test.js",
+                "misfits.test.js"
+            })
     void passesInNode(String test, @TempDir Path directory) throws Exception {
         assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");
         try (Stream<Path> sources = Files.list(ConsoleSourcesTest.SOURCES)) {

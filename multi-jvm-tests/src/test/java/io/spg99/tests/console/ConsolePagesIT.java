@@ -407,9 +407,39 @@ class ConsolePagesIT {
         browser.click("button", "Import CSV");
         browser.write("dialog input[type=file]", bad.toString());
         browser.see(".mapping caption", "2");
+        browser.see(".misfits li", "“много” in the column “Сумма” is not a number.");
         browser.click("dialog button", "Import");
         browser.see("dialog .problem", "Line 6, column “Сумма”: A value is invalid. Invalid input syntax");
         assertEquals("2", tabs.sql("SELECT count(*) FROM sales_1"));
+    }
+
+    @Test
+    void givenLinesThatSpoilColumns_whenTheUserDecidesAboutThem_thenTheColumnsGetTheirTypes() throws IOException {
+        Path file = Files.writeString(directory.resolve("orders.csv"), """
+                id,day,amount,kg
+                ,,EUR,%s
+                1,14-Mar-26,11.74,2
+                2,1 мая 2026 г.,1500,n/a
+                Total,,1511.74,
+                """.formatted(NASTY_NAME));
+        tabs.open("tables");
+        browser.click("button", "New table from CSV");
+        browser.write("dialog input[type=file]", file.toString());
+        browser.see(".misfits li", "“" + NASTY + "” in the column “kg” is not a number.");
+        browser.see(".misfits label[for=misfit-2]", "Line 5");
+        browser.see(".mapping td", "read as 2026-03-14");
+        tabs.choose("#misfit-0", "leave");
+        tabs.choose("#misfit-1", "null");
+        tabs.choose("#misfit-2", "leave");
+        tabs.choose("select[name=years]", "2000");
+        browser.see(".mapping caption", "Rows in the file: 4. Left out: 2.");
+        check();
+        tabs.submit();
+        assertEquals(
+                "bigint date numeric bigint: (1,2026-03-14,11.74,2) (2,2026-05-01,1500,)",
+                tabs.sql("SELECT min(concat_ws(' ', pg_typeof(id), pg_typeof(day), pg_typeof(amount), pg_typeof(kg)))"
+                        + " || ': ' || string_agg(orders::text, ' ' ORDER BY id) FROM orders"));
+        assertEquals(List.of(), browser.complaints());
     }
 
     @Test

@@ -38,6 +38,9 @@ final class Cells {
         if (value.isNull()) {
             return "-";
         }
+        if (field.equals("import") && value.isObject()) {
+            return plain(unfinishedImport(value));
+        }
         if (field.endsWith("_bytes")) {
             return bytes(value.number());
         }
@@ -49,6 +52,16 @@ final class Cells {
         return field.endsWith("_at") || field.equals("at") || field.equals("since")
                 ? text.replaceFirst("\\.\\d+Z$", "Z")
                 : text;
+    }
+
+    private static String unfinishedImport(Json mark) {
+        return "%s (from %s)%s"
+                .formatted(
+                        mark.get("status").text(),
+                        mark.get("source").text(),
+                        mark.get("error").isNull()
+                                ? ""
+                                : ": " + mark.get("error").text());
     }
 
     static String bytes(double bytes) {

@@ -20,12 +20,13 @@ final class DatabaseCommands {
         "LAST USED=last_used_at"
     };
 
-    private static final List<String> HISTORY_COLUMNS = List.of(
+    private static final List<String> OPTIONAL_COLUMNS = List.of(
             "HISTORY=history_bytes",
             "RETENTION=" + HistoryRetention.FIELD,
             "ARCHIVE LAG (S)=archive_lag_seconds",
             "PARENT=parent",
-            "EXPIRES=expires_at");
+            "EXPIRES=expires_at",
+            "IMPORT=import_status");
 
     private static final List<String> STATES =
             List.of("creating", "stopped", "booting", "ready", "stopping", "error", "deleting");
@@ -76,6 +77,7 @@ final class DatabaseCommands {
                                 "Change the size of a database. Clients stay connected.",
                                 DatabaseCommands::scale))
                         .examples("acme/shop L2 --wait"),
+                importCommand(),
                 BranchCommands.branch(),
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
@@ -92,6 +94,25 @@ final class DatabaseCommands {
                                 .option("--force", "Delete it even if clients are connected.")
                                 .option("-y, --yes", "Do not ask for confirmation."))
                         .examples("acme/shop", "acme/shop --force --yes"));
+    }
+
+    /** The action is a lambda, because a method reference would load its class at the start of every command. */
+    private static Command importCommand() {
+        return settable(Command.of(
+                                "db import",
+                                "TENANT/DB",
+                                "Copy a PostgreSQL database into a new database.",
+                                call -> ImportCommand.run(call))
+                        .option(
+                                "--from SOURCE",
+                                "A connection string; env:NAME or - reads it from a variable or the input.")
+                        .option("--check", "Change nothing, and list what will not carry over.")
+                        .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
+                        .option("--exclude-schema LIST", "The schemas to leave out, with commas.")
+                        .option("--exclude-extension LIST", "The extensions to leave out, with commas."))
+                .examples(
+                        "acme/shop --from postgres://app@db.example.com/shop --check",
+                        "acme/shop --from env:DATABASE_URL --size L2");
     }
 
     static Command settable(Command command) {
@@ -123,9 +144,13 @@ final class DatabaseCommands {
         }
     }
 
-    /** Leaves out the columns about history in which no database has a value. */
+    /** Leaves out the optional columns in which no database has a value. */
     private static void print(Output output, List<Json> databases) {
-        Stream<String> used = HISTORY_COLUMNS.stream()
+        if (output.isTable()) {
+            databases.forEach(database ->
+                    database.with("import_status", database.get("import").get("status")));
+        }
+        Stream<String> used = OPTIONAL_COLUMNS.stream()
                 .filter(column -> databases.stream()
                         .anyMatch(database -> !database.get(column.substring(column.indexOf('=') + 1))
                                 .isNull()));
@@ -269,7 +294,10 @@ final class DatabaseCommands {
     }
 
     private static Predicate<Json> is(String state) {
-        return database -> database.get("state").text().equals(state);
+        return database -> database.get("import").isNull()
+                ? database.get("state").text().equals(state)
+                // The state stays creating during an import.
+                : database.get("current_scale").number() == (state.equals("ready") ? 1 : 0);
     }
 
     private static void act(Call call, String action, Predicate<Json> done) {

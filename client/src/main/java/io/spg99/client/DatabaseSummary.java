@@ -10,6 +10,7 @@ final class DatabaseSummary {
             "name",
             "state",
             "restoring",
+            "import",
             "last_error",
             "parent",
             "branched_at",

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.client.transfer.Endpoint;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -221,18 +223,47 @@ record Dsn(
                 + "\n";
     }
 
+    /** Returns the owner's login for an import or an export. It verifies the Gateway if the CA is on this machine. */
+    Endpoint endpoint() {
+        Endpoint endpoint = new Endpoint(Map.of(
+                "host",
+                host.replaceAll("[\\[\\]]", ""),
+                "port",
+                "" + port,
+                "dbname",
+                database,
+                "user",
+                user,
+                "password",
+                password,
+                "sslmode",
+                "require"));
+        if (ca.isEmpty()) {
+            return endpoint;
+        }
+        Endpoint verified = endpoint.with("sslmode", "verify-ca")
+                .with("sslrootcert", ca.get().toAbsolutePath().toString());
+        return serverName.isEmpty()
+                ? verified
+                : verified.with("host", serverName).with("hostaddr", addresses().getFirst());
+    }
+
     /** libpq sends PGHOST as the TLS server name, and connects to PGHOSTADDR. */
     private Stream<String> namedHost() {
         if (serverName.isEmpty()) {
             return Stream.empty();
         }
+        List<String> addresses = addresses();
+        return Stream.of(
+                "PGHOST=" + String.join(",", Collections.nCopies(addresses.size(), serverName)),
+                "PGHOSTADDR=" + String.join(",", addresses));
+    }
+
+    private List<String> addresses() {
         try {
-            List<String> addresses = Stream.of(InetAddress.getAllByName(host))
+            return Stream.of(InetAddress.getAllByName(host))
                     .map(InetAddress::getHostAddress)
                     .toList();
-            return Stream.of(
-                    "PGHOST=" + String.join(",", Collections.nCopies(addresses.size(), serverName)),
-                    "PGHOSTADDR=" + String.join(",", addresses));
         } catch (UnknownHostException e) {
             throw Failure.unavailable("the Gateway's host %s does not exist".formatted(host));
         }

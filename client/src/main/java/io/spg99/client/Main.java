@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.client.transfer.TransferFailure;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -59,6 +60,10 @@ public final class Main {
             caller.out().flush();
             caller.say("spg99: " + e.getMessage());
             return e.exitCode();
+        } catch (TransferFailure e) {
+            caller.out().flush();
+            caller.say("spg99: " + e.getMessage());
+            return Failure.FAILED;
         } catch (IOException e) {
             caller.out().flush();
             caller.say("spg99: " + e);

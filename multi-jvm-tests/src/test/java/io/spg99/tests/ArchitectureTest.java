@@ -95,7 +95,7 @@ class ArchitectureTest {
                     NODE),
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),
-            new MavenModule("client", "client", ""),
+            new MavenModule("client", "client..", ""),
             new MavenModule("test-rules", "testing.rules", ""),
             new MavenModule("test-support", "testing", "postgres-runtime"));
 

@@ -170,6 +170,8 @@ class ClientIT {
         listed.removeAll(Set.of("nodes drain", "nodes undrain", "nodes remove", "rotate ca"));
         // These need a timeline that no database uses. AdoptionIT runs them.
         listed.removeAll(Set.of("timelines adopt", "timelines delete"));
+        // This needs another server. ImportIT runs it.
+        listed.remove("db import");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

@@ -34,6 +34,7 @@ public final class Catalog implements AutoCloseable {
     private final MeterRows metrics;
     private final NodeTokens nodeTokens;
     private final IntegrityRows integrity;
+    private final ImportRows imports;
 
     private Catalog(Sql sql, CatalogSettings settings, MasterKey masterKey, SecureRandom random, Clock clock) {
         Secrets secrets = new Secrets(random);
@@ -46,6 +47,7 @@ public final class Catalog implements AutoCloseable {
         this.branchPasswords = new BranchPasswords(sql, masterKey, secrets, logins);
         this.databases = new DatabaseRows(sql, clock, logins, branchPasswords, events, logs, statements);
         this.apiKeys = new ApiKeys(sql, secrets, clock);
+        this.imports = new ImportRows(sql, clock, logins);
         this.search = new DatabaseSearch(sql);
         this.answers = new KeptAnswers(sql, masterKey, clock);
         this.browsers = new BrowserLogins(sql, masterKey, secrets, clock);
@@ -131,6 +133,10 @@ public final class Catalog implements AutoCloseable {
 
     public BranchPasswords branchPasswords() {
         return branchPasswords;
+    }
+
+    public ImportRows imports() {
+        return imports;
     }
 
     public AllowedAddressRows allowedAddresses() {

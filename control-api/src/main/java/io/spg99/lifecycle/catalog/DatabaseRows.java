@@ -69,6 +69,11 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** The same for a database that allows only these client addresses from its first moment. */
     public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses) {
+        return add(spec, allowedAddresses, Optional.empty());
+    }
+
+    /** @param importSource if present, the database has the mark of an unfinished import from its first moment */
+    public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses, Optional<String> importSource) {
         return sql.transaction(connection -> {
                     try (PreparedStatement tenant = connection.prepareStatement(
                                     "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE");
@@ -91,6 +96,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                         insert.executeUpdate();
                         if (!allowedAddresses.isEmpty()) {
                             AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
+                        }
+                        if (importSource.isPresent()) {
+                            ImportRows.begin(connection, spec.databaseId(), importSource.get(), clock.instant());
                         }
                         if (spec.from().isPresent()) {
                             passwords.add(connection, spec);
@@ -122,9 +130,9 @@ public final class DatabaseRows implements DatabaseCatalog {
     public CompletionStage<Page<DatabaseRow>> list(
             String tenantId, Optional<Lifecycle> state, Optional<String> parent, int limit, long offset) {
         String filter = """
-                WHERE d.tenant_id = ? AND (?::text IS NULL OR d.state = ?) AND (?::text IS NULL OR ? IN (
+                WHERE d.tenant_id = ? AND (?::text IS NULL OR %s = ?) AND (?::text IS NULL OR ? IN (
                     coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
-                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))""";
+                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))""".formatted(ImportRows.SHOWN_STATE);
         String word = state.map(Lifecycle::word).orElse(null);
         return sql.transaction(connection -> {
             try (PreparedStatement count =

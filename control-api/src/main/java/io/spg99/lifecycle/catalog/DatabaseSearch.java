@@ -21,7 +21,7 @@ public final class DatabaseSearch {
     public enum Order {
         NAME("d.name"),
         TENANT("t.name"),
-        STATE("d.state"),
+        STATE(ImportRows.SHOWN_STATE),
         PROFILE("d.view ->> 'current_profile'"),
         LAST_USED_AT("(d.view ->> 'last_used_at')::timestamptz"),
         ACTIVE_CONNECTIONS("(d.view ->> 'active_connections')::integer"),
@@ -112,7 +112,7 @@ public final class DatabaseSearch {
     /** Sorts nothing but ids: the rows themselves are wide, and only some are wanted. */
     private static List<DatabaseRow> rows(Connection connection, Question question) throws SQLException {
         Filter filter = Filter.of(question);
-        question.state().ifPresent(state -> filter.add("d.state = ?", state.word()));
+        question.state().ifPresent(state -> filter.add(ImportRows.SHOWN_STATE + " = ?", state.word()));
         String order = " ORDER BY " + question.order().expression + (question.descending() ? " DESC" : " ASC")
                 + " NULLS LAST, t.name, d.name, d.id";
         try (PreparedStatement select = connection.prepareStatement(
@@ -127,8 +127,9 @@ public final class DatabaseSearch {
 
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
         Filter filter = Filter.of(question);
-        try (PreparedStatement select = connection.prepareStatement("SELECT d.state, count(*) FROM catalog.database d"
-                + (question.text().isEmpty() ? "" : TENANT) + filter.where() + " GROUP BY d.state")) {
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT " + ImportRows.SHOWN_STATE + ", count(*) FROM catalog.database d"
+                        + (question.text().isEmpty() ? "" : TENANT) + filter.where() + " GROUP BY 1")) {
             filter.set(select);
             SortedMap<String, Long> states = new TreeMap<>();
             try (ResultSet rows = select.executeQuery()) {

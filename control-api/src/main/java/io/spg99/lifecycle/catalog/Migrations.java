@@ -67,6 +67,7 @@ final class Migrations {
                     statement.execute(script("allowed-addresses.sql"));
                     statement.execute(script("platform-keys.sql"));
                     statement.execute(script("integrity.sql"));
+                    statement.execute(script("imports.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

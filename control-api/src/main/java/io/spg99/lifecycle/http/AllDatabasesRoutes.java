@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DatabaseSearch;
@@ -8,6 +9,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -75,15 +77,22 @@ final class AllDatabasesRoutes {
                 offset);
         return catalog.search()
                 .find(question)
-                .thenCompose(found -> asTheyAre(found.rows()).thenApply(views -> {
-                    Map<String, Object> json = new LinkedHashMap<>();
-                    json.put("items", views);
-                    json.put("total", total(found, state));
-                    json.put("limit", limit);
-                    json.put("offset", offset);
-                    json.put("states", found.states());
-                    return Responses.json(StatusCodes.OK, json);
-                }));
+                .thenCompose(found -> asTheyAre(found.rows())
+                        .thenCompose(this::withImports)
+                        .thenApply(views -> {
+                            Map<String, Object> json = new LinkedHashMap<>();
+                            json.put("items", views);
+                            json.put("total", total(found, state));
+                            json.put("limit", limit);
+                            json.put("offset", offset);
+                            json.put("states", found.states());
+                            return Responses.json(StatusCodes.OK, json);
+                        }));
+    }
+
+    private CompletionStage<List<ObjectNode>> withImports(List<DatabaseView> views) {
+        return ImportField.addTo(
+                views.stream().map(Json.MAPPER::<ObjectNode>valueToTree).toList(), catalog);
     }
 
     private static long total(DatabaseSearch.Found found, Optional<Lifecycle> state) {

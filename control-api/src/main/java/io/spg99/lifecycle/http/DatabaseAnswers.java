@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -49,10 +50,12 @@ final class DatabaseAnswers {
     }
 
     private CompletionStage<HttpResponse> described(StatusCode status, DatabaseView view, Map<String, ?> more) {
-        return catalog.allowedAddresses().of(view.id()).thenApply(allowed -> {
+        return catalog.allowedAddresses().of(view.id()).thenCompose(allowed -> {
             ObjectNode json = AddressesField.with(view, allowed);
             more.forEach(json::putPOJO);
-            return Responses.json(status, json).addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed)));
+            return ImportField.addTo(List.of(json), catalog)
+                    .thenApply(done -> Responses.json(status, json)
+                            .addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed))));
         });
     }
 }

@@ -52,7 +52,9 @@ final class DatabaseRoutes {
             .flatMap(List::stream)
             .toList();
     private static final List<String> CREATE = Stream.of(
-                    List.of("name", "size"), TUNABLE, List.of("start_immediately", "initial_scale", FromField.NAME))
+                    List.of("name", "size"),
+                    TUNABLE,
+                    List.of("start_immediately", "initial_scale", FromField.NAME, ImportField.NAME))
             .flatMap(List::stream)
             .toList();
 
@@ -130,6 +132,7 @@ final class DatabaseRoutes {
         requireNotReserved(name);
         Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
+        Optional<String> importSource = ImportField.read(request.body());
         return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
             if (from.isPresent()) {
                 return sources.named(tenant, from.get())
@@ -142,7 +145,7 @@ final class DatabaseRoutes {
             }
             DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION);
             return catalog.databases()
-                    .add(spec, allowed.orElse(List.of()))
+                    .add(spec, allowed.orElse(List.of()), importSource)
                     .thenCompose(added -> createNow(spec, start)
                             .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
                     .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
@@ -275,7 +278,8 @@ final class DatabaseRoutes {
                 .of(views.stream().map(DatabaseView::id).toList())
                 .thenApply(allowed -> views.stream()
                         .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
-                        .toList());
+                        .toList())
+                .thenCompose(items -> ImportField.addTo(items, catalog));
     }
 
     /** A name means the database that has it now. If none has, it means the deleted ones that had it. */

@@ -99,7 +99,8 @@ final class HistoryRoutes {
             Found target, DatabaseRow from, Moment moment, String field, boolean keepPasswords) {
         return sources.locate(from, moment, field).thenCompose(source -> {
             Operation.From shown = Sources.shown(source, moment);
-            return catalog.refuseOlderPrograms()
+            return ImportField.requireComplete(target.row(), catalog)
+                    .thenCompose(complete -> catalog.refuseOlderPrograms())
                     .thenCompose(done -> histories.restore(target.id(), new Copy(source, keepPasswords)))
                     .thenCompose(reply ->
                             answers.of(StatusCodes.ACCEPTED, reply, Map.of(AT, shown.at(), "at_lsn", shown.atLsn())))

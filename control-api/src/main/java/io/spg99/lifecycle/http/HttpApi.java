@@ -88,6 +88,7 @@ public final class HttpApi {
                         new DatabaseRoutes(services, settings).routes(),
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services).routes(),
+                        new ImportRoutes(services.catalog()).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),
                         new LogRoutes(services, streams).routes(),
                         new NodeRoutes(

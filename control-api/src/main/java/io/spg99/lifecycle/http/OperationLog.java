@@ -25,6 +25,9 @@ final class OperationLog {
     /** The attribute of a response that says what a branch or a restore was made from. */
     static final AttributeKey<Operation.From> FROM = AttributeKey.create("source", Operation.From.class);
 
+    /** The attribute of a response to a request that is repeated every few seconds, and is not recorded. */
+    static final AttributeKey<Boolean> ROUTINE = AttributeKey.create("routine", Boolean.class);
+
     private final EventRows events;
 
     /** By method and pattern of the route. */
@@ -49,6 +52,7 @@ final class OperationLog {
         String name = names.get(route.method().value() + " " + route.pattern());
         if (route.method().equals(HttpMethods.GET)
                 || name == null
+                || response.getAttribute(ROUTINE).isPresent()
                 || request.caller().isEmpty()
                 || response.status().intValue() >= 400) {
             return;

@@ -74,12 +74,14 @@ final class Sources {
 
     /** @param field the field of the request that has the moment */
     CompletionStage<Source> locate(DatabaseRow database, Moment moment, String field) {
-        return histories.locate(database.spec().databaseId(), moment).thenCompose(reply -> switch (reply) {
-            case HistoryReply.Located located -> CompletableFuture.completedStage(located.source());
-            case HistoryReply.Outside window ->
-                CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
-            default -> CompletableFuture.failedStage(refusal(database, reply));
-        });
+        return ImportField.requireComplete(database, catalog)
+                .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
+                .thenCompose(reply -> switch (reply) {
+                    case HistoryReply.Located located -> CompletableFuture.completedStage(located.source());
+                    case HistoryReply.Outside window ->
+                        CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
+                    default -> CompletableFuture.failedStage(refusal(database, reply));
+                });
     }
 
     /** Returns the error for a reply that lacks what was asked for. */

@@ -31,8 +31,14 @@ public interface TenantDirectory {
     /**
      * @param verifier of a branch's own password, which lets the owner log in to this database and to no other. It has
      *     the salt and the iteration count of {@link Tenant#verifier}.
+     * @param importing whether an import into it is unfinished
      */
-    record Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed) {
+    record Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed, boolean importing) {
+        /** A complete database. */
+        public Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed) {
+            this(id, poolMode, verifier, allowed, false);
+        }
+
         /** A database that allows every client address. */
         public Database(String id, PoolMode poolMode, Optional<String> verifier) {
             this(id, poolMode, verifier, AddressRanges.NONE);
@@ -41,6 +47,14 @@ public interface TenantDirectory {
         /** A database without a password of its own. */
         public Database(String id, PoolMode poolMode) {
             this(id, poolMode, Optional.empty());
+        }
+
+        /**
+         * Whether a client with this {@code application_name} may connect. The name is no secret: it keeps applications
+         * from using a partly filled database by mistake.
+         */
+        public boolean admits(String applicationName) {
+            return !importing || applicationName.equals("spg99-import-" + id);
         }
 
         @Override

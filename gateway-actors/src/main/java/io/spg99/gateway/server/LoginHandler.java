@@ -280,6 +280,15 @@ final class LoginHandler extends ByteToMessageDecoder {
                     notAllowed("Connect from another address, or add this one to the database's allowed_addresses."));
             return;
         }
+        if (found != null && !found.admits(parameters.getOrDefault("application_name", ""))) {
+            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+            connection.fatal(new SqlError(
+                    "57P03",
+                    "the import into database \"" + database + "\" is unfinished",
+                    "'spg99 db show' tells its status. Wait for the import or its cutover, or run it again if it has"
+                            + " failed."));
+            return;
+        }
         boolean room = connection.loggedIn();
         if (found == null || !room) {
             connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));

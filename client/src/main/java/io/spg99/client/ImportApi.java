@@ -1,0 +1,88 @@
+package io.spg99.client;
+
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Platform;
+import java.util.Optional;
+
+/** Makes the API calls of an import, for the database that the command's first argument names. */
+final class ImportApi implements Platform {
+
+    /** The field of a database that is not null while its import is unfinished. */
+    static final String FIELD = "import";
+
+    /** Below the API's limit. The end of a longer description has the name of the database or the file. */
+    private static final int SOURCE_LENGTH = 150;
+
+    private final Call call;
+    private final DatabaseName name;
+
+    ImportApi(Call call) {
+        this.call = call;
+        this.name = call.database();
+    }
+
+    @Override
+    public String name() {
+        return name.toString();
+    }
+
+    @Override
+    public Optional<Database> find() {
+        return call.api().find(name.path()).map(database -> {
+            Json mark = database.get(FIELD);
+            return new Database(
+                    database.get("id").text(),
+                    mark.isNull()
+                            ? Optional.empty()
+                            : Optional.of(mark.get("status").text()),
+                    mark.get("updated_at").text(),
+                    database.get("state").text().equals("deleting"));
+        });
+    }
+
+    @Override
+    public String create(String source) {
+        String shown = Cells.plain(source.substring(Math.max(0, source.length() - SOURCE_LENGTH)));
+        Json body = DatabaseCommands.settings(call)
+                .with("name", name.database())
+                .with(FIELD, Json.object().with("source", shown));
+        Api.Answer answer = call.api().send("POST", name.listPath(), body.line());
+        if (answer.good()) {
+            return Json.parse(answer.text()).get("id").text();
+        }
+        throw answer.text().contains("unknown field \\\"" + FIELD)
+                ? Failure.failed(call.api().tooOld())
+                : call.api().failure(name.listPath(), answer);
+    }
+
+    @Override
+    public void delete() {
+        call.api().find(name.path()).ifPresent(database -> {
+            if (!database.get("state").text().equals("deleting")) {
+                if (database.get(FIELD).isNull()) {
+                    throw Failure.failed("another import has just completed " + name);
+                }
+                // By its ID, so that it cannot be a newer database of the same name.
+                String path = new DatabaseName(name.tenant(), database.get("id").text()).path();
+                call.api().call("DELETE", Api.query(path, "force", "true"), Json.NULL);
+            }
+            Watch.gone(call, database);
+        });
+    }
+
+    @Override
+    public Endpoint endpoint() {
+        return Dsn.of(call).endpoint();
+    }
+
+    @Override
+    public void report(String databaseId, String status, Optional<String> error) {
+        Json body = Json.object().with("database_id", databaseId).with("status", status);
+        error.ifPresent(text -> body.with("error", text));
+        String path = name.path() + "/import-status";
+        Api.Answer answer = call.api().send("PUT", path, body.line());
+        if (!answer.good()) {
+            throw call.api().failure(path, answer);
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.spg99.client;
+
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.Import;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.ServerSource;
+import io.spg99.client.transfer.Source;
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** {@code spg99 db import}. Its declaration is in {@link DatabaseCommands}, so other commands do not load this class. */
+final class ImportCommand {
+
+    private static final int MAX_JOBS = 32;
+    private static final String CLEAR_LINE = "\r\033[K";
+
+    private ImportCommand() {}
+
+    static void run(Call call) throws IOException {
+        ImportApi platform = new ImportApi(call);
+        ImportOptions options = options(call);
+        String from = from(call);
+        long began = System.nanoTime();
+        try (Source source = source(call, from, options)) {
+            if (call.has("--check")) {
+                printFindings(call, source.description(), Import.check(source));
+                return;
+            }
+            Progress progress = progress(call.caller());
+            Import.Result result = Import.run(source, platform, options, progress);
+            printResult(call, progress, result, Duration.ofNanos(System.nanoTime() - began));
+        } finally {
+            clearStatus(call.caller());
+        }
+    }
+
+    private static Source source(Call call, String from, ImportOptions options) {
+        if (!Endpoint.isDsn(from)) {
+            throw Failure.wrongCall("--from needs a connection string, such as postgres://USER@HOST/DATABASE");
+        }
+        return new ServerSource(
+                Endpoint.parse(from, call.caller().environment()),
+                options,
+                call.caller().environment());
+    }
+
+    /** Returns the value of {@code --from}, or the connection string that it refers to. */
+    static String from(Call call) throws IOException {
+        String from = call.required("--from");
+        if (from.startsWith("env:")) {
+            String variable = from.substring("env:".length());
+            return call.caller()
+                    .variable(variable)
+                    .orElseThrow(() -> Failure.wrongCall("--from: the variable %s is not set".formatted(variable)));
+        }
+        if (!from.equals("-")) {
+            return from;
+        }
+        Optional<Console> terminal = call.caller().terminal();
+        String line = terminal.isPresent()
+                ? Optional.ofNullable(terminal.get().readPassword("Connection string of the source: "))
+                        .map(String::new)
+                        .orElse("")
+                : new BufferedReader(new InputStreamReader(call.caller().in(), StandardCharsets.UTF_8)).readLine();
+        if (line == null || !Endpoint.isDsn(line)) {
+            throw Failure.wrongCall("--from -: the first line of the standard input is not a connection string");
+        }
+        return line;
+    }
+
+    static ImportOptions options(Call call) {
+        String jobs =
+                call.value("--jobs").orElse("" + Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 4));
+        if (!jobs.matches("[1-9]\\d?") || Integer.parseInt(jobs) > MAX_JOBS) {
+            throw Failure.wrongCall("--jobs %s: must be a number from 1 to %d".formatted(jobs, MAX_JOBS));
+        }
+        return new ImportOptions(
+                Integer.parseInt(jobs), names(call, "--exclude-schema"), names(call, "--exclude-extension"));
+    }
+
+    private static List<String> names(Call call, String option) {
+        return Stream.of(call.value(option).orElse("").split(","))
+                .map(String::strip)
+                .filter(name -> !name.isEmpty())
+                .toList();
+    }
+
+    /** A terminal has one line that shows the current step. A log gets a line every few seconds. */
+    static Progress progress(Caller caller) {
+        if (!caller.colours()) {
+            return new Progress(caller::say, caller::say, Duration.ofSeconds(5));
+        }
+        PrintStream err = caller.err();
+        return new Progress(
+                line -> {
+                    clearStatus(caller);
+                    caller.say(line);
+                },
+                status -> {
+                    err.print(CLEAR_LINE + Cells.message(status));
+                    err.flush();
+                },
+                Duration.ofSeconds(1));
+    }
+
+    private static void clearStatus(Caller caller) {
+        if (caller.colours()) {
+            caller.err().print(CLEAR_LINE);
+            caller.err().flush();
+        }
+    }
+
+    /** @throws Failure if a finding is a blocker */
+    static void printFindings(Call call, String source, List<Finding> findings) {
+        if (call.output().isTable()) {
+            for (Finding finding : findings) {
+                call.output()
+                        .raw("%-8s %-12s %s\n"
+                                .formatted(finding.severity().word(), finding.kind(), Cells.plain(finding.message())));
+                if (!finding.advice().isEmpty()) {
+                    call.output().raw(" ".repeat(22) + Cells.plain(finding.advice()) + "\n");
+                }
+            }
+        } else {
+            call.output()
+                    .list(findings.stream()
+                            .map(finding -> Json.object()
+                                    .with("severity", finding.severity().word())
+                                    .with("kind", finding.kind())
+                                    .with("message", finding.message())
+                                    .with("advice", finding.advice()))
+                            .toList());
+        }
+        if (findings.stream().anyMatch(Finding::blocks)) {
+            throw Failure.failed(
+                    "%s cannot be imported until its blockers are removed; nothing was changed".formatted(source));
+        }
+        call.caller().say("%s has no blockers. Nothing was changed.".formatted(source));
+    }
+
+    private static void printResult(Call call, Progress progress, Import.Result result, Duration time) {
+        DatabaseName name = call.database();
+        progress.say(String.format(
+                Locale.ROOT,
+                "Imported %,d rows in %,d tables in %s.%s 'spg99 dsn %s' prints the connection string.",
+                result.rows(),
+                result.tables(),
+                Progress.time(time),
+                result.compared() ? " Every table has as many rows as at the source." : "",
+                name));
+        Json database = call.api().get(name.path());
+        DatabaseSummary.print(call.output(), database);
+    }
+}

@@ -1,0 +1,73 @@
+package io.spg99.client.transfer;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Runs ANALYZE on the tables of an imported database, and counts their rows, over several connections. */
+public final class Analysis {
+
+    private interface Task {
+        void run(Connection connection) throws SQLException;
+    }
+
+    private static final String DOING = "cannot analyze and count the tables";
+
+    private Analysis() {}
+
+    public static RowCounts run(Target target, ImportOptions options, Progress progress) {
+        Map<String, Long> counts = new ConcurrentHashMap<>();
+        Queue<Task> tasks = new ConcurrentLinkedQueue<>();
+        AtomicLong counted = new AtomicLong();
+        List<Background<Boolean>> helpers = new ArrayList<>();
+        try (Connection connection = target.connect()) {
+            // ANALYZE of a partitioned table includes its partitions.
+            String analyzed = """
+            SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+            WHERE c.relkind IN ('r', 'p', 'm') AND NOT c.relispartition AND %s AND %s ORDER BY c.relpages DESC""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"));
+            for (String table : Sql.strings(connection, analyzed)) {
+                tasks.add(own -> Sql.execute(own, "ANALYZE " + table));
+            }
+            List<Table> tables = Table.all(connection, options);
+            for (Table table : tables) {
+                tasks.add(own -> {
+                    counts.merge(table.root(), RowCounts.countAsOwner(own, table), Long::sum);
+                    counted.addAndGet(table.bytes());
+                });
+            }
+            counts.put(RowCounts.LARGE_OBJECTS, RowCounts.largeObjects(connection));
+            long total = tables.stream().mapToLong(Table::bytes).sum();
+            progress.step("Analyzing and counting", total, counted::get).during(() -> {
+                for (int i = 1; i < options.jobs(); i++) {
+                    helpers.add(new Background<>(DOING, () -> help(target, tasks)));
+                }
+                work(connection, tasks);
+                helpers.forEach(Background::join);
+            });
+            return new RowCounts(counts);
+        } catch (SQLException e) {
+            throw TransferFailure.of(DOING, e);
+        } finally {
+            tasks.clear();
+        }
+    }
+
+    private static boolean help(Target target, Queue<Task> tasks) throws SQLException {
+        try (Connection connection = target.connect()) {
+            work(connection, tasks);
+            return true;
+        }
+    }
+
+    private static void work(Connection connection, Queue<Task> tasks) throws SQLException {
+        for (Task task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run(connection);
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.spg99.client.transfer;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The {@code pg_dump} and {@code pg_restore} of one PostgreSQL version on this machine. */
+public final class ClientPrograms {
+
+    /** The major version of the platform's databases. Its programs write what those understand best. */
+    public static final int PLATFORM_MAJOR = 17;
+
+    private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d+)");
+
+    /** Reads the standard output of a program. */
+    public interface Output<T> {
+        T read(InputStream output) throws IOException;
+    }
+
+    private final Path directory;
+    private final int major;
+    private final Map<String, String> environment;
+
+    private ClientPrograms(Path directory, int major, Map<String, String> environment) {
+        this.directory = directory;
+        this.major = major;
+        this.environment = environment;
+    }
+
+    /** Returns the programs whose version is at least {@code oldestMajor}, and nearest to the platform's. */
+    public static ClientPrograms find(Map<String, String> environment, int oldestMajor) {
+        int best = Math.max(oldestMajor, PLATFORM_MAJOR);
+        List<ClientPrograms> found = new ArrayList<>();
+        for (Path directory : directories(environment)) {
+            ClientPrograms programs = new ClientPrograms(directory, major(directory, environment), environment);
+            if (programs.major == best) {
+                return programs;
+            }
+            found.add(programs);
+        }
+        return found.stream()
+                .filter(programs -> programs.major >= oldestMajor)
+                .min(Comparator.comparing((ClientPrograms programs) -> programs.major > best)
+                        .thenComparingInt(programs -> Math.abs(programs.major - best)))
+                .orElseThrow(() -> missing(oldestMajor, found));
+    }
+
+    private static TransferFailure missing(int oldestMajor, List<ClientPrograms> found) {
+        int newest = found.stream().mapToInt(ClientPrograms::major).max().orElse(0);
+        return new TransferFailure(
+                "this needs pg_dump and pg_restore %d or newer, and this machine has %s; '%s' installs them"
+                        .formatted(
+                                oldestMajor,
+                                newest == 0 ? "none" : "only " + newest,
+                                "spg99 postgres add"
+                                        + (oldestMajor > PLATFORM_MAJOR ? " --version " + oldestMajor : "")));
+    }
+
+    private static List<Path> directories(Map<String, String> environment) {
+        Stream<Path> builds = paths(environment, "SPG99_POSTGRES_BUILDS").flatMap(root -> installations(root, ""));
+        Stream<Path> packages = Stream.concat(
+                installations(Path.of("/usr/lib/postgresql"), ""), installations(Path.of("/usr"), "pgsql-"));
+        return Stream.of(builds, paths(environment, "PATH"), packages)
+                .flatMap(directories -> directories)
+                .filter(directory -> Files.isExecutable(directory.resolve("pg_dump"))
+                        && Files.isExecutable(directory.resolve("pg_restore")))
+                .distinct()
+                .toList();
+    }
+
+    private static Stream<Path> paths(Map<String, String> environment, String variable) {
+        return Stream.of(environment.getOrDefault(variable, "").split(":"))
+                .filter(entry -> !entry.isEmpty())
+                .map(Path::of);
+    }
+
+    private static Stream<Path> installations(Path root, String prefix) {
+        try (Stream<Path> entries = Files.list(root)) {
+            return entries
+                    .filter(entry -> entry.getFileName().toString().matches(prefix + "[^.].*"))
+                    .map(entry -> entry.resolve("bin"))
+                    .sorted()
+                    .toList()
+                    .stream();
+        } catch (IOException e) {
+            return Stream.empty();
+        }
+    }
+
+    /** Returns 0 for a program that does not run. */
+    private static int major(Path directory, Map<String, String> environment) {
+        try {
+            Matcher version = VERSION.matcher(new ClientPrograms(directory, 0, environment)
+                    .read(
+                            "pg_dump",
+                            List.of("--version"),
+                            out -> new String(out.readNBytes(1000), StandardCharsets.UTF_8)));
+            return version.find() ? Integer.parseInt(version.group(1)) : 0;
+        } catch (TransferFailure e) {
+            return 0;
+        }
+    }
+
+    Map<String, String> environment() {
+        return environment;
+    }
+
+    public int major() {
+        return major;
+    }
+
+    /**
+     * Runs a program to its end. It gets the server's password in its environment.
+     *
+     * @param messages gets each line of the standard error
+     * @throws TransferFailure with the program's error, if it fails
+     */
+    public void run(String program, Optional<Endpoint> server, List<String> arguments, Consumer<String> messages) {
+        try (RunningProgram running = start(program, server, arguments, messages)) {
+            running.await();
+        }
+    }
+
+    /** Runs a program that connects to no server. If {@code reader} returns before the end, the program is ended. */
+    public <T> T read(String program, List<String> arguments, Output<T> reader) {
+        try (RunningProgram running = start(program, Optional.empty(), arguments, line -> {})) {
+            T result = reader.read(running.output());
+            if (running.output().read() < 0) {
+                running.await();
+            }
+            return result;
+        } catch (IOException e) {
+            throw new TransferFailure("cannot read the output of %s: %s".formatted(program, e.getMessage()));
+        }
+    }
+
+    private RunningProgram start(
+            String program, Optional<Endpoint> server, List<String> arguments, Consumer<String> messages) {
+        List<String> command =
+                new ArrayList<>(List.of(directory.resolve(program).toString()));
+        server.ifPresent(endpoint -> command.addAll(List.of("--no-password", "--dbname=" + endpoint.conninfo())));
+        command.addAll(arguments);
+        ProcessBuilder builder = new ProcessBuilder(command);
+        Map<String, String> variables = builder.environment();
+        variables.clear();
+        variables.putAll(environment);
+        // The user's variables describe the source, and the connection string has what they say.
+        variables
+                .keySet()
+                .removeIf(name -> name.startsWith("PG") || name.startsWith("SPG99_") || name.equals("LANGUAGE"));
+        // Progress and errors are recognized by their English words.
+        variables.put("LC_ALL", "C");
+        server.flatMap(Endpoint::password).ifPresent(password -> variables.put("PGPASSWORD", password));
+        return new RunningProgram(program, builder, messages);
+    }
+}

@@ -1,0 +1,54 @@
+package io.spg99.client.transfer;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/** The comment and the privileges of the database itself, which pg_restore leaves out in an existing database. */
+record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
+
+    /** @param role empty for PUBLIC */
+    record Grant(Optional<String> role, String privilege, boolean grantable) {}
+
+    static DatabaseProperties of(Connection source) throws SQLException {
+        String database = " WHERE datname = current_database()";
+        return new DatabaseProperties(
+                Optional.of(Sql.text(
+                                source,
+                                "SELECT coalesce(shobj_description(oid, 'pg_database'), '') FROM pg_database"
+                                        + database))
+                        .filter(text -> !text.isEmpty()),
+                Sql.list(
+                        source,
+                        "SELECT (SELECT rolname FROM pg_roles WHERE oid = grantee), privilege_type, is_grantable"
+                                + " FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba)))" + database,
+                        row -> new Grant(Optional.ofNullable(row.getString(1)), row.getString(2), row.getBoolean(3))));
+    }
+
+    void apply(Target target, Roles roles) {
+        String database = "DATABASE " + Sql.identifier(target.endpoint().database());
+        try (Connection connection = target.connect()) {
+            connection.setAutoCommit(false);
+            if (comment.isPresent()) {
+                Sql.execute(connection, "COMMENT ON " + database + " IS " + Sql.literal(comment.get()));
+            }
+            Sql.execute(connection, "REVOKE ALL ON " + database + " FROM PUBLIC");
+            for (Grant grant : grants) {
+                if (grant.role().map(roles::isKept).orElse(true)) {
+                    Sql.execute(
+                            connection,
+                            "GRANT %s ON %s TO %s%s"
+                                    .formatted(
+                                            grant.privilege(),
+                                            database,
+                                            grant.role().map(Sql::identifier).orElse("PUBLIC"),
+                                            grant.grantable() ? " WITH GRANT OPTION" : ""));
+                }
+            }
+            connection.commit();
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot copy the comment and the privileges of the database", e);
+        }
+    }
+}

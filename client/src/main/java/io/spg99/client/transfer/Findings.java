@@ -1,0 +1,75 @@
+package io.spg99.client.transfer;
+
+import static io.spg99.client.transfer.Finding.Severity.NOTE;
+import static io.spg99.client.transfer.Finding.Severity.WARNING;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+
+/** The findings that a server and a dump file have in common. Each method returns none if there is nothing to say. */
+public final class Findings {
+
+    private static final Set<String> CODE_POINT_ORDER = Set.of("C", "POSIX", "C.UTF-8", "C.utf8", "PG_UNICODE_FAST");
+
+    private Findings() {}
+
+    public static List<Finding> encoding(String encoding) {
+        return switch (encoding) {
+            case "UTF8" -> List.of();
+            case "SQL_ASCII" ->
+                List.of(new Finding(
+                        WARNING,
+                        "encoding",
+                        "The source has the encoding SQL_ASCII, so its text is read as UTF-8.",
+                        "The import fails at the first value that is not valid UTF-8: correct it at the source."));
+            default ->
+                List.of(new Finding(
+                        NOTE,
+                        "encoding",
+                        "The source has the encoding %s, and its text is converted to UTF-8.".formatted(encoding),
+                        "A client that expects %s must set client_encoding.".formatted(encoding)));
+        };
+    }
+
+    /** @param locale of the database's default collation */
+    public static List<Finding> sortOrder(String locale) {
+        return CODE_POINT_ORDER.contains(locale)
+                ? List.of()
+                : List.of(new Finding(
+                        WARNING,
+                        "collation",
+                        "The source sorts text by the locale %s. Here text sorts by code point, so B comes before a."
+                                .formatted(locale),
+                        "Where the order matters, add an ICU collation such as COLLATE \"en-x-icu\" to the column or to"
+                                + " ORDER BY."));
+    }
+
+    public static List<Finding> tablespaces(Collection<String> names) {
+        return Finding.about(
+                names,
+                NOTE,
+                "tablespace",
+                "There is one kind of storage, so objects arrive without these tablespaces",
+                "Remove TABLESPACE from your migrations.");
+    }
+
+    public static List<Finding> unlogged(Collection<String> tables) {
+        return Finding.about(
+                tables,
+                WARNING,
+                "unlogged",
+                "A sleep would empty an unlogged table, so these arrive as ordinary tables",
+                "If one may lose its rows, run ALTER TABLE ... SET UNLOGGED afterwards.");
+    }
+
+    /** @param names each with its kind, such as "publication orders" */
+    public static List<Finding> replication(Collection<String> names) {
+        return Finding.about(
+                names,
+                WARNING,
+                "replication",
+                "Publications and subscriptions are left out",
+                "Create those that you still need after the import.");
+    }
+}

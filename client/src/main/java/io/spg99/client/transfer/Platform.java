@@ -1,0 +1,34 @@
+package io.spg99.client.transfer;
+
+import java.util.Optional;
+
+/** The calls of the HTTP API that an import makes, all about the one database that the user has named. */
+public interface Platform {
+
+    /**
+     * @param status of its unfinished import: running, following, failed or interrupted; empty if it is complete
+     * @param updatedAt changes with each report of that import
+     */
+    record Database(String id, Optional<String> status, String updatedAt, boolean deleting) {}
+
+    /** Returns {@code TENANT/DB}. */
+    String name();
+
+    Optional<Database> find();
+
+    /** Creates the database with the mark of an unfinished import, and returns its ID. */
+    String create(String source);
+
+    /** Deletes the database, and waits until it is gone. */
+    void delete();
+
+    /** Returns the owner's login at the Gateway. */
+    Endpoint endpoint();
+
+    /**
+     * Fails if the database of this name now has another ID.
+     *
+     * @param status running, following, failed, or complete, which removes the mark
+     */
+    void report(String databaseId, String status, Optional<String> error);
+}

@@ -1,0 +1,102 @@
+package io.spg99.client.transfer;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.postgresql.core.Encoding;
+
+/**
+ * Runs the GRANT and REVOKE statements that pg_restore prints for an archive. pg_restore cannot run them itself: it
+ * uses SET SESSION AUTHORIZATION for a privilege that a role has passed on, and it would stop at a grant on a function
+ * of an extension, which belongs to the platform.
+ */
+final class Privileges {
+
+    private static final String AUTHORIZATION = "SET SESSION AUTHORIZATION ";
+
+    /** The object is the platform's, or a function or view that another version of an extension had. */
+    private static final List<String> SKIPPED_STATES = List.of("42501", "42883", "42P01");
+
+    private final Connection connection;
+    private Charset charset = StandardCharsets.UTF_8;
+    private long skipped;
+    private String firstReason = "";
+
+    private Privileges(Connection connection) {
+        this.connection = connection;
+    }
+
+    /** Returns the number of statements that were left out. */
+    static long apply(InputStream script, Connection connection, Progress progress) throws IOException {
+        Privileges privileges = new Privileges(connection);
+        // Each byte is one character here, because the script names its encoding in one of its first statements.
+        BufferedReader lines = new BufferedReader(new InputStreamReader(script, StandardCharsets.ISO_8859_1));
+        try {
+            for (String statement = next(lines); !statement.isEmpty(); statement = next(lines)) {
+                privileges.run(statement);
+            }
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot grant the source's privileges", e);
+        }
+        if (privileges.skipped > 0) {
+            progress.say("%d privileges on objects of extensions or of the platform are left out. The first: %s"
+                    .formatted(privileges.skipped, privileges.firstReason));
+        }
+        return privileges.skipped;
+    }
+
+    /** Returns the empty string at the end. A quoted name can contain semicolons and line breaks. */
+    static String next(BufferedReader script) throws IOException {
+        StringBuilder statement = new StringBuilder();
+        int quote = 0;
+        for (int c = script.read(); c >= 0; c = script.read()) {
+            if (statement.isEmpty() && (c == '-' || c == '\\')) {
+                script.readLine();
+            } else if (quote == 0 && c == ';') {
+                return statement.toString();
+            } else if (!statement.isEmpty() || !Character.isWhitespace(c)) {
+                statement.append((char) c);
+                quote = c == quote ? 0 : quote == 0 && (c == '"' || c == '\'') ? c : quote;
+            }
+        }
+        return "";
+    }
+
+    private void run(String bytes) throws SQLException {
+        String statement = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), charset);
+        if (statement.startsWith("SET client_encoding = ")) {
+            charset = charset(statement.replaceAll(".*'(.*)'", "$1"));
+        } else if (statement.startsWith(AUTHORIZATION)) {
+            Sql.execute(connection, "SET ROLE " + statement.substring(AUTHORIZATION.length()));
+        } else if (statement.equals("RESET SESSION AUTHORIZATION")) {
+            Sql.execute(connection, "RESET ROLE");
+        } else if (Stream.of("GRANT ", "REVOKE ", "ALTER DEFAULT PRIVILEGES ").anyMatch(statement::startsWith)) {
+            grant(statement);
+        }
+    }
+
+    private static Charset charset(String encoding) {
+        return Charset.forName(Encoding.getDatabaseEncoding(encoding.equals("SQL_ASCII") ? "UTF8" : encoding)
+                .name());
+    }
+
+    private void grant(String statement) throws SQLException {
+        try {
+            Sql.execute(connection, statement);
+        } catch (SQLException e) {
+            if (!SKIPPED_STATES.contains(String.valueOf(e.getSQLState()))) {
+                throw e;
+            }
+            if (skipped++ == 0) {
+                firstReason = TransferFailure.reason(e);
+            }
+        }
+    }
+}

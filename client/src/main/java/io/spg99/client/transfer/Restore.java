@@ -1,0 +1,160 @@
+package io.spg99.client.transfer;
+
+import java.io.BufferedReader;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Restores an archive of pg_dump, in the custom or the directory format, as the owner. */
+public final class Restore {
+
+    /** The entries of an archive are restored in these passes. */
+    enum Pass {
+        /** The schema, the rows, and then indexes, constraints and triggers. */
+        OBJECTS,
+        PRIVILEGES,
+        /**
+         * A materialized view is refreshed with its owner's rights, so it waits for the mapping of roles. Only the
+         * database's owner can own an event trigger, and the trigger must not see the import's statements.
+         */
+        LAST,
+        NEVER
+    }
+
+    /** A line of {@code pg_restore --list}: the ID, two OIDs, and then the type, schema, name and owner. */
+    private static final Pattern ENTRY = Pattern.compile("(\\d+); \\d+ \\d+ (.*)", Pattern.DOTALL);
+
+    private static final Pattern NEVER = Pattern.compile("(COMMENT - )?(PUBLICATION|SUBSCRIPTION) .*|SECURITY LABEL .*"
+            + "|ACL pg_catalog .*|(DATABASE|(COMMENT|ACL) - DATABASE) .*|STATISTICS DATA .*");
+
+    private static final Pattern LAST = Pattern.compile("MATERIALIZED VIEW DATA .*|(COMMENT - )?EVENT TRIGGER .*");
+
+    private static final Pattern EXTENSION = Pattern.compile("(?:EXTENSION -|COMMENT - EXTENSION) \"?([^\" ]+).*");
+
+    private static final String UNLOGGED = """
+            SELECT format('ALTER %s %s SET LOGGED', CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass)
+            FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') AND pg_has_role(relowner, 'USAGE')
+            ORDER BY relkind DESC""";
+
+    private final ClientPrograms programs;
+    private final Path archive;
+    private final ImportOptions options;
+
+    public Restore(ClientPrograms programs, Path archive, ImportOptions options) {
+        this.programs = programs;
+        this.archive = archive.toAbsolutePath();
+        this.options = options;
+    }
+
+    /**
+     * Creates the roles, restores the archive, and maps the roles.
+     *
+     * @param expectedBytes an estimate of the size of the tables and indexes, or 0
+     */
+    public void run(Target target, Roles roles, long expectedBytes, Progress progress) {
+        try (WorkDirectory lists = WorkDirectory.create(programs.environment());
+                Connection connection = target.connect()) {
+            Set<Pass> passes = writeLists(lists.path());
+            String objects = use(lists.path(), Pass.OBJECTS);
+            progress.step("Creating the schema").during(() -> {
+                roles.create(target);
+                restore(target, objects, "--section=pre-data");
+                for (String statement : Sql.strings(connection, UNLOGGED)) {
+                    Sql.execute(connection, statement);
+                }
+            });
+            long empty = size(connection);
+            try (Gauge loaded = new Gauge(target::connect, own -> size(own) - empty)) {
+                progress.step("Loading rows and building indexes", expectedBytes, loaded)
+                        .during(() -> restore(
+                                target, objects, "--section=data", "--section=post-data", "--jobs=" + options.jobs()));
+            }
+            progress.step("Applying privileges and refreshing materialized views")
+                    .during(() -> {
+                        if (passes.contains(Pass.PRIVILEGES)) {
+                            programs.read(
+                                    "pg_restore",
+                                    List.of(use(lists.path(), Pass.PRIVILEGES), "--file=-", archive.toString()),
+                                    script -> Privileges.apply(script, connection, progress));
+                        }
+                        roles.map(target, progress);
+                        if (passes.contains(Pass.LAST)) {
+                            restore(target, use(lists.path(), Pass.LAST), "--no-owner");
+                        }
+                    });
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot restore into " + target.name(), e);
+        } catch (IOException e) {
+            throw new TransferFailure("cannot write the lists for pg_restore: " + e.getMessage());
+        }
+    }
+
+    private static long size(Connection connection) throws SQLException {
+        return Sql.number(connection, "SELECT pg_database_size(current_database())");
+    }
+
+    private static String use(Path directory, Pass pass) {
+        return "--use-list=" + directory.resolve(pass.name());
+    }
+
+    private void restore(Target target, String... selection) {
+        List<String> arguments = new ArrayList<>(List.of(selection));
+        arguments.addAll(List.of("--exit-on-error", "--no-tablespaces", archive.toString()));
+        programs.run("pg_restore", Optional.of(target.endpoint()), arguments, line -> {});
+    }
+
+    /** Writes the IDs of each pass to a file, and returns the passes that have any. */
+    private Set<Pass> writeLists(Path directory) throws IOException {
+        try (BufferedWriter objects = Files.newBufferedWriter(directory.resolve(Pass.OBJECTS.name()));
+                BufferedWriter privileges = Files.newBufferedWriter(directory.resolve(Pass.PRIVILEGES.name()));
+                BufferedWriter last = Files.newBufferedWriter(directory.resolve(Pass.LAST.name()))) {
+            Map<Pass, BufferedWriter> lists =
+                    Map.of(Pass.OBJECTS, objects, Pass.PRIVILEGES, privileges, Pass.LAST, last);
+            return programs.read("pg_restore", List.of("--list", archive.toString()), output -> {
+                Set<Pass> passes = EnumSet.noneOf(Pass.class);
+                BufferedReader lines = new BufferedReader(new InputStreamReader(output, StandardCharsets.UTF_8));
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    Matcher entry = ENTRY.matcher(line);
+                    Pass pass = entry.matches() ? pass(entry.group(2), options) : Pass.NEVER;
+                    BufferedWriter list = lists.get(pass);
+                    if (list != null) {
+                        passes.add(pass);
+                        list.write(entry.group(1) + "\n");
+                    }
+                }
+                return passes;
+            });
+        }
+    }
+
+    /** @param entry the type, schema, name and owner of an entry, with spaces between them */
+    static Pass pass(String entry, ImportOptions options) {
+        if (NEVER.matcher(entry).matches() || isExcluded(entry, options)) {
+            return Pass.NEVER;
+        }
+        if (entry.startsWith("ACL ") || entry.startsWith("DEFAULT ACL ")) {
+            return Pass.PRIVILEGES;
+        }
+        return LAST.matcher(entry).matches() ? Pass.LAST : Pass.OBJECTS;
+    }
+
+    private static boolean isExcluded(String entry, ImportOptions options) {
+        Matcher extension = EXTENSION.matcher(entry);
+        return extension.matches()
+                && (options.excludedExtensions().contains(extension.group(1))
+                        || TargetFacts.PROVIDER_EXTENSIONS.contains(extension.group(1)));
+    }
+}

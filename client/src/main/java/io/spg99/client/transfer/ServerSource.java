@@ -1,0 +1,175 @@
+package io.spg99.client.transfer;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A database on a running PostgreSQL server. The import only reads it. */
+public final class ServerSource implements Source {
+
+    private static final int TRANSACTION_POOLER_OF_SUPABASE = 6543;
+
+    /** The first version of pg_dump that has --exclude-extension. */
+    private static final int EXCLUDES_EXTENSIONS = 17;
+
+    private final Endpoint endpoint;
+    private final ImportOptions options;
+    private final Map<String, String> environment;
+    private final int major;
+    private final Roles roles;
+    private final StoredSettings settings;
+    private final DatabaseProperties properties;
+    private final List<Table> tables;
+    private final SourceCheck check;
+    private final List<Finding> findings = new ArrayList<>();
+    private @Nullable ClientPrograms programs;
+    private Optional<String> foreignSnapshot = Optional.empty();
+    private @Nullable Reading reading;
+
+    /** The dump and the counts, which run at the same time and see the same snapshot. */
+    private record Reading(
+            Connection snapshot, WorkDirectory directory, Background<Path> archive, Background<RowCounts> counts) {}
+
+    /** Reads the source's catalogs. */
+    public ServerSource(Endpoint endpoint, ImportOptions options, Map<String, String> environment) {
+        this.endpoint = endpoint;
+        this.options = options;
+        this.environment = environment;
+        try (Connection connection = endpoint.connect()) {
+            major = connection.getMetaData().getDatabaseMajorVersion();
+            if (major < SourceCheck.OLDEST_MAJOR || major > SourceCheck.NEWEST_MAJOR) {
+                throw new TransferFailure("%s runs PostgreSQL %d, and an import reads versions %d to %d"
+                        .formatted(endpoint, major, SourceCheck.OLDEST_MAJOR, SourceCheck.NEWEST_MAJOR));
+            }
+            roles = Roles.of(connection);
+            settings = StoredSettings.of(connection, roles);
+            properties = DatabaseProperties.of(connection);
+            tables = Table.all(connection, options);
+            check = new SourceCheck(connection, options, roles);
+            findings.addAll(roles.findings());
+            findings.addAll(settings.findings(connection));
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot read the catalogs of " + endpoint, e);
+        }
+        try {
+            programs = programs();
+        } catch (TransferFailure e) {
+            findings.add(new Finding(
+                    Finding.Severity.BLOCKER, "program", "The source cannot be dumped: " + e.getMessage() + ".", ""));
+        }
+        if (endpoint.host().contains("-pooler.") || endpoint.port() == TRANSACTION_POOLER_OF_SUPABASE) {
+            findings.add(new Finding(
+                    Finding.Severity.WARNING,
+                    "access",
+                    "The address looks like that of a transaction pooler, through which pg_dump is not reliable.",
+                    "Use the direct connection string."));
+        }
+    }
+
+    private ClientPrograms programs() {
+        return programs != null
+                ? programs
+                : ClientPrograms.find(
+                        environment,
+                        options.excludedExtensions().isEmpty() ? major : Math.max(major, EXCLUDES_EXTENSIONS));
+    }
+
+    public Endpoint endpoint() {
+        return endpoint;
+    }
+
+    public int major() {
+        return major;
+    }
+
+    /** Returns the tables that are copied. */
+    public List<Table> tables() {
+        return tables;
+    }
+
+    /** Returns the size of the tables and their indexes. */
+    public long bytes() {
+        return tables.stream()
+                .mapToLong(table -> table.bytes() + table.indexBytes())
+                .sum();
+    }
+
+    /** Makes the dump read this exported snapshot, which only has to stay valid until {@link #prepare} returns. */
+    public void useSnapshot(String name) {
+        foreignSnapshot = Optional.of(name);
+    }
+
+    @Override
+    public String description() {
+        return endpoint.toString();
+    }
+
+    @Override
+    public List<Finding> check(TargetFacts facts) {
+        List<Finding> all = new ArrayList<>(check.findings(facts));
+        all.addAll(findings);
+        return all;
+    }
+
+    @Override
+    public void prepare(Progress progress) {
+        Dump dump = new Dump(programs(), endpoint, options, tables);
+        Connection connection = endpoint.connect();
+        try {
+            connection.setAutoCommit(false);
+            Sql.execute(connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+            if (foreignSnapshot.isPresent()) {
+                Sql.execute(connection, "SET TRANSACTION SNAPSHOT " + Sql.literal(foreignSnapshot.get()));
+            }
+            String snapshot = Sql.text(connection, "SELECT pg_export_snapshot()");
+            WorkDirectory directory = WorkDirectory.create(environment);
+            reading = new Reading(
+                    connection,
+                    directory,
+                    new Background<>("cannot dump " + endpoint, () -> dump.run(snapshot, directory.path(), progress)),
+                    new Background<>("cannot count the rows of " + endpoint, () -> RowCounts.of(connection, options)));
+        } catch (SQLException e) {
+            Sql.abort(connection);
+            throw TransferFailure.of("cannot take a snapshot of " + endpoint, e);
+        }
+    }
+
+    @Override
+    public Optional<RowCounts> copyInto(Target target, Progress progress) {
+        Reading begun = reading;
+        if (begun == null) {
+            throw new IllegalStateException("the source is not prepared");
+        }
+        Path archive = begun.archive().join();
+        RowCounts counts = begun.counts().join();
+        // An open snapshot holds back VACUUM at the source, and its locks hold back DDL.
+        try {
+            begun.snapshot().close();
+        } catch (SQLException e) {
+            Sql.abort(begun.snapshot());
+        }
+        new Restore(programs(), archive, options).run(target, roles, bytes(), progress);
+        close();
+        properties.apply(target, roles);
+        settings.apply(target, roles, progress);
+        return Optional.of(counts);
+    }
+
+    /** Ends the dump, and removes its files. */
+    @Override
+    public void close() {
+        Reading begun = reading;
+        reading = null;
+        if (begun != null) {
+            Sql.abort(begun.snapshot());
+            begun.archive().close();
+            begun.counts().close();
+            begun.directory().close();
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package io.spg99.client.transfer;
+
+import java.util.List;
+import java.util.Optional;
+
+/** What an import copies: a server's database or a dump file. */
+public interface Source extends AutoCloseable {
+
+    /** Names the source for the user and in the API. It contains no secret. */
+    String description();
+
+    /** Changes nothing. An import calls it with assumed facts, and again with those of the new database. */
+    List<Finding> check(TargetFacts facts);
+
+    /** Starts the work that needs no target, and returns at once. */
+    default void prepare(Progress progress) {}
+
+    /** Fills the empty database, and returns the row counts that it must then have, if they are known. */
+    Optional<RowCounts> copyInto(Target target, Progress progress);
+
+    @Override
+    void close();
+}

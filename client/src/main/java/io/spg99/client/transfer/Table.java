@@ -1,0 +1,46 @@
+package io.spg99.client.transfer;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * A table that holds rows, and that belongs to no extension.
+ *
+ * @param name with its schema, quoted where SQL needs it
+ * @param root the name of the partitioned table at the top, or its own
+ * @param plainName the schema, a dot and the name, without quotes, as pg_dump prints it
+ * @param bytes its size without indexes
+ * @param estimatedRows the planner's estimate, at least 1
+ */
+public record Table(
+        long oid,
+        String name,
+        String root,
+        String plainName,
+        long bytes,
+        long indexBytes,
+        long estimatedRows,
+        boolean forcesRowSecurity) {
+
+    /** Returns the largest first. The session's search path must be {@code pg_catalog}. */
+    public static List<Table> all(Connection connection, ImportOptions options) throws SQLException {
+        return Sql.list(
+                connection,
+                """
+                SELECT c.oid, c.oid::regclass::text, coalesce(pg_partition_root(c.oid), c.oid::regclass)::text,
+                       n.nspname || '.' || c.relname, pg_table_size(c.oid) AS bytes, pg_indexes_size(c.oid),
+                       greatest(c.reltuples, 1)::bigint, c.relrowsecurity AND c.relforcerowsecurity
+                FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+                WHERE c.relkind = 'r' AND %s AND %s ORDER BY bytes DESC NULLS LAST, c.oid""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid")),
+                row -> new Table(
+                        row.getLong(1),
+                        row.getString(2),
+                        row.getString(3),
+                        row.getString(4),
+                        row.getLong(5),
+                        row.getLong(6),
+                        row.getLong(7),
+                        row.getBoolean(8)));
+    }
+}

@@ -1,0 +1,123 @@
+package io.spg99.client.transfer;
+
+import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
+import static io.spg99.client.transfer.Finding.Severity.NOTE;
+import static io.spg99.client.transfer.Finding.Severity.WARNING;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** The extensions and collations that a new database has. */
+public final class TargetFacts {
+
+    /** They only connect a database to its provider's platform, and no import copies them. */
+    public static final Set<String> PROVIDER_EXTENSIONS = Set.of("neon", "neon_utils", "rds_tools");
+
+    /** What the owner can create on every build. */
+    public static final Set<String> CONTRIB = words("""
+            amcheck autoinc bloom btree_gin btree_gist citext cube dblink dict_int dict_xsyn earthdistance fuzzystrmatch
+            hstore insert_username intagg intarray isn lo ltree moddatetime pg_buffercache pg_freespacemap pg_prewarm
+            pg_stat_statements pg_trgm pg_visibility pgcrypto pgrowlocks pgstattuple postgres_fdw refint seg sslinfo
+            tablefunc tcn tsm_system_rows tsm_system_time unaccent uuid-ossp xml2""");
+
+    private static final Set<String> BUILT_IN = Set.of("plpgsql", "spg99");
+
+    /** They reach the server's files or processes, or must be preloaded. */
+    private static final Set<String> NEVER = words("""
+            adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_cron pg_net pgaudit
+            pglogical pgsodium supabase_vault pg_graphql timescaledb citus aws_commons aws_s3 aws_lambda""");
+
+    private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
+
+    private static final String LEAVE_OUT =
+            "Leave them out with --exclude-extension, and what uses them with --exclude-schema, or drop them at the source.";
+
+    private final boolean known;
+    private final Set<String> extensions;
+    private final Predicate<String> collations;
+
+    private TargetFacts(boolean known, Set<String> extensions, Predicate<String> collations) {
+        this.known = known;
+        this.extensions = extensions;
+        this.collations = collations;
+    }
+
+    /** Returns what every build has, for a check that creates no database. */
+    public static TargetFacts assumed() {
+        return new TargetFacts(false, CONTRIB, name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"));
+    }
+
+    static TargetFacts of(Connection target) throws SQLException {
+        return new TargetFacts(
+                true,
+                Set.copyOf(Sql.strings(target, "SELECT name FROM pg_available_extension_versions WHERE trusted")),
+                Set.copyOf(Sql.strings(
+                        target,
+                        "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
+                        ::contains);
+    }
+
+    private static Set<String> words(String text) {
+        return Set.of(text.split("\\s+"));
+    }
+
+    /** Returns what there is to say about a source that has these extensions. */
+    public List<Finding> extensions(Collection<String> names) {
+        List<Finding> findings = new ArrayList<>(Finding.about(
+                only(names, PROVIDER_EXTENSIONS::contains),
+                NOTE,
+                "extension",
+                "The provider's own extensions are left out",
+                ""));
+        List<String> missing = only(
+                names,
+                name -> !extensions.contains(name) && !BUILT_IN.contains(name) && !PROVIDER_EXTENSIONS.contains(name));
+        findings.addAll(Finding.about(
+                only(missing, NEVER::contains), BLOCKER, "extension", "These extensions do not work here", LEAVE_OUT));
+        findings.addAll(addable(
+                only(missing, "vector"::equals), "'spg99 postgres add' on the platform's machines installs it."));
+        findings.addAll(addable(
+                only(missing, TargetFacts::isPostgis),
+                "'spg99 postgres add --postgis' on the platform's machines installs them."));
+        findings.addAll(addable(
+                only(missing, name -> !NEVER.contains(name) && !name.equals("vector") && !isPostgis(name)),
+                "The operator can install them, and list them in spg99.compute.extensions. " + LEAVE_OUT));
+        return findings;
+    }
+
+    private static boolean isPostgis(String name) {
+        return name.startsWith("postgis") || name.startsWith("address_standardizer");
+    }
+
+    private List<Finding> addable(List<String> names, String advice) {
+        return known
+                ? Finding.about(names, BLOCKER, "extension", "The new database lacks these extensions", advice)
+                : Finding.about(
+                        names,
+                        WARNING,
+                        "extension",
+                        "The import needs these extensions, which the bundled PostgreSQL lacks",
+                        advice);
+    }
+
+    /** @param names of the collations in {@code pg_catalog} that the source's objects name */
+    public List<Finding> collations(Collection<String> names) {
+        return Finding.about(
+                only(names, collations.negate()),
+                known ? BLOCKER : WARNING,
+                "collation",
+                known
+                        ? "The new database lacks these collations"
+                        : "The import needs these collations, which exist only if the platform's machines have the locale",
+                "At the source, change what uses them to an ICU collation such as \"en-US-x-icu\".");
+    }
+
+    private static List<String> only(Collection<String> names, Predicate<String> wanted) {
+        return names.stream().filter(wanted).sorted().toList();
+    }
+}

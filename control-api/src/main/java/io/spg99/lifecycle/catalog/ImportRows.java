@@ -1,0 +1,133 @@
+package io.spg99.lifecycle.catalog;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/** The marks of unfinished imports. They are no state of a Database actor, so older nodes cannot lose them. */
+public final class ImportRows {
+
+    /** Whether the row {@code d} of {@code catalog.database} has a mark. */
+    static final String IS_MARKED = "d.id IN (SELECT database_id FROM catalog.unfinished_import)";
+
+    /** The state of the row {@code d} as the API shows it. */
+    static final String SHOWN_STATE =
+            "CASE WHEN d.state <> 'deleting' AND " + IS_MARKED + " THEN 'creating' ELSE d.state END";
+
+    /** A running import reports every few seconds. */
+    private static final Duration SILENCE = Duration.ofSeconds(30);
+
+    private final Sql sql;
+    private final Clock clock;
+    private final TenantLogins logins;
+
+    ImportRows(Sql sql, Clock clock, TenantLogins logins) {
+        this.sql = sql;
+        this.clock = clock;
+        this.logins = logins;
+    }
+
+    static void begin(Connection connection, String databaseId, String source, Instant now) throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.unfinished_import"
+                + " (database_id, source, status, started_at, updated_at) VALUES (?, ?, ?, ?, ?)")) {
+            insert.setString(1, databaseId);
+            insert.setString(2, source);
+            insert.setString(3, UnfinishedImport.RUNNING);
+            insert.setTimestamp(4, Timestamp.from(now));
+            insert.setTimestamp(5, Timestamp.from(now));
+            insert.executeUpdate();
+        }
+    }
+
+    public CompletionStage<Optional<UnfinishedImport>> of(String databaseId) {
+        return of(List.of(databaseId)).thenApply(found -> Optional.ofNullable(found.get(databaseId)));
+    }
+
+    /** The result lacks the databases that have no mark. */
+    public CompletionStage<Map<String, UnfinishedImport>> of(List<String> databaseIds) {
+        return sql.transaction(connection -> read(connection, databaseIds, ""));
+    }
+
+    private Map<String, UnfinishedImport> read(Connection connection, List<String> databaseIds, String lock)
+            throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement("SELECT database_id, status, source, started_at,"
+                + " updated_at, error FROM catalog.unfinished_import WHERE database_id = ANY (?)" + lock)) {
+            select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
+            Map<String, UnfinishedImport> found = new HashMap<>();
+            try (ResultSet rows = select.executeQuery()) {
+                while (rows.next()) {
+                    found.put(rows.getString(1), mark(rows));
+                }
+            }
+            return found;
+        }
+    }
+
+    private UnfinishedImport mark(ResultSet row) throws SQLException {
+        String status = row.getString(2);
+        Instant updated = row.getTimestamp(5).toInstant();
+        boolean silent =
+                status.equals(UnfinishedImport.RUNNING) && updated.plus(SILENCE).isBefore(clock.instant());
+        return new UnfinishedImport(
+                silent ? UnfinishedImport.INTERRUPTED : status,
+                row.getString(3),
+                row.getTimestamp(4).toInstant(),
+                updated,
+                Optional.ofNullable(row.getString(6)));
+    }
+
+    /** Fails with {@link CatalogConflict} if the database has no mark, or if a failed import is to go on. */
+    public CompletionStage<Done> report(String databaseId, String status, Optional<String> error) {
+        return sql.transaction(connection -> {
+            if (!status.equals(UnfinishedImport.FAILED)) {
+                requireNotFailed(connection, databaseId);
+            }
+            try (PreparedStatement update = connection.prepareStatement(
+                    "UPDATE catalog.unfinished_import SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
+                update.setString(1, status);
+                update.setString(2, error.orElse(null));
+                update.setTimestamp(3, Timestamp.from(clock.instant()));
+                update.setString(4, databaseId);
+                if (update.executeUpdate() == 0) {
+                    throw new CatalogConflict("this database has no unfinished import: an import needs a new database");
+                }
+                return Done.getInstance();
+            }
+        });
+    }
+
+    /** Removes the mark, and completes when every Gateway admits clients. Repeating it is harmless. */
+    public CompletionStage<Done> complete(String databaseId) {
+        return sql.<Done>transaction(connection -> {
+                    requireNotFailed(connection, databaseId);
+                    try (PreparedStatement delete = connection.prepareStatement(
+                            "DELETE FROM catalog.unfinished_import WHERE database_id = ?")) {
+                        delete.setString(1, databaseId);
+                        delete.executeUpdate();
+                        return Done.getInstance();
+                    }
+                })
+                .whenComplete((done, failure) -> logins.written(failure))
+                .thenCompose(done -> logins.expiredEverywhere());
+    }
+
+    private void requireNotFailed(Connection connection, String databaseId) throws SQLException {
+        UnfinishedImport mark =
+                read(connection, List.of(databaseId), " FOR UPDATE").get(databaseId);
+        if (mark != null && mark.status().equals(UnfinishedImport.FAILED)) {
+            throw new CatalogConflict(
+                    "the import of this database has failed: run the import again, which starts over");
+        }
+    }
+}

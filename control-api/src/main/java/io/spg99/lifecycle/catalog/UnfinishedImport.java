@@ -1,0 +1,22 @@
+package io.spg99.lifecycle.catalog;
+
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The mark of a database that an import has not completely filled, as the API shows it.
+ *
+ * @param status {@code interrupted} is never stored: it is a running import whose reports have stopped
+ * @param updatedAt the time of the import's last report
+ */
+@JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+public record UnfinishedImport(
+        String status, String source, Instant startedAt, Instant updatedAt, Optional<String> error) {
+
+    public static final String RUNNING = "running";
+    public static final String FOLLOWING = "following";
+    public static final String FAILED = "failed";
+    public static final String INTERRUPTED = "interrupted";
+}

@@ -1,0 +1,63 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.UnfinishedImport;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.Json;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The field {@code import} of a database, which is null unless an import into it is unfinished. */
+final class ImportField {
+
+    static final String NAME = "import";
+
+    private static final String SOURCE = NAME + ".source";
+
+    private ImportField() {}
+
+    /** Returns the description of the source, if the body asks for a database that an import will fill. */
+    static Optional<String> read(JsonBody body) {
+        Optional<String> source = body.object(NAME, List.of(SOURCE), "{\"source\": \"db.example.com:5432/shop\"}")
+                .map(fields -> fields.label(SOURCE)
+                        .orElseThrow(() -> ApiError.badField(SOURCE, "field \"" + SOURCE + "\" is missing")));
+        if (source.isPresent() && body.has(FromField.NAME)) {
+            throw ApiError.badField(NAME, "an import fills an empty database: leave out \"from\" or \"import\"");
+        }
+        return source;
+    }
+
+    /** Adds the field to databases. One with an unfinished import is still being created, whatever its writer does. */
+    static CompletionStage<List<ObjectNode>> addTo(List<ObjectNode> databases, Catalog catalog) {
+        return catalog.imports()
+                .of(databases.stream().map(json -> json.path("id").asText()).toList())
+                .thenApply(marks -> {
+                    databases.forEach(json -> add(
+                            json, Optional.ofNullable(marks.get(json.path("id").asText()))));
+                    return databases;
+                });
+    }
+
+    private static void add(ObjectNode database, Optional<UnfinishedImport> mark) {
+        database.putNull(NAME);
+        if (mark.isPresent()) {
+            database.set(NAME, Json.MAPPER.valueToTree(mark.get()));
+            if (!database.path("state").asText().equals(Lifecycle.DELETING.word())) {
+                database.put("state", Lifecycle.CREATING.word());
+            }
+        }
+    }
+
+    /** A branch of a partly filled database would look complete, and a restore would change what was counted. */
+    static CompletionStage<Void> requireComplete(DatabaseRow database, Catalog catalog) {
+        return catalog.imports().of(database.spec().databaseId()).thenAccept(mark -> {
+            if (mark.isPresent()) {
+                throw ApiError.conflict("the import into \"" + database.spec().name()
+                        + "\" is unfinished: complete it first, or run it again if it has failed");
+            }
+        });
+    }
+}

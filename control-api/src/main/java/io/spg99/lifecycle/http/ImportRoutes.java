@@ -1,0 +1,63 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.UnfinishedImport;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Takes the reports of {@code spg99 db import}, which runs on the user's machine. */
+final class ImportRoutes {
+
+    private static final String DATABASE_ID = "database_id";
+    private static final String STATUS = "status";
+    private static final String ERROR = "error";
+    private static final String COMPLETE = "complete";
+    private static final List<String> STATUSES =
+            List.of(UnfinishedImport.RUNNING, UnfinishedImport.FOLLOWING, UnfinishedImport.FAILED, COMPLETE);
+    private static final int ERROR_LENGTH = 1000;
+
+    private final Catalog catalog;
+
+    ImportRoutes(Catalog catalog) {
+        this.catalog = catalog;
+    }
+
+    List<Route> routes() {
+        return List.of(Route.of(HttpMethods.PUT, "/v2/tenants/{tenant}/dbs/{database}/import-status", this::report)
+                .needs(Permission.CAN_CREATE_DB)
+                .body(List.of(DATABASE_ID, STATUS, ERROR)));
+    }
+
+    private CompletionStage<HttpResponse> report(ApiRequest request) {
+        return DatabaseRoutes.find(catalog, request).thenCompose(found -> {
+            JsonBody body = request.body();
+            String id = body.label(DATABASE_ID).orElseThrow(() -> missing(DATABASE_ID));
+            String status = body.word(STATUS, word -> Optional.of(word).filter(STATUSES::contains), STATUSES)
+                    .orElseThrow(() -> missing(STATUS));
+            Optional<String> error = body.value(
+                    ERROR,
+                    text -> Optional.of(text.replaceAll("\\p{Cntrl}", " "))
+                            .filter(line -> line.length() <= ERROR_LENGTH),
+                    "must have at most " + ERROR_LENGTH + " characters");
+            if (!id.equals(found.id())) {
+                throw ApiError.conflict("another database has this name now: a later import has replaced yours");
+            }
+            HttpResponse done = HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
+            return (status.equals(COMPLETE)
+                            ? catalog.imports().complete(id)
+                            : catalog.imports().report(id, status, error))
+                    .thenApply(stored -> status.equals(UnfinishedImport.RUNNING)
+                            ? done.addAttribute(OperationLog.ROUTINE, true)
+                            : done);
+        });
+    }
+
+    private static ApiError missing(String field) {
+        return ApiError.badField(field, "field \"" + field + "\" is missing");
+    }
+}

@@ -1,0 +1,364 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code spg99 db import} from running servers. */
+@Slow
+@ExtendWith(SharedDev.class)
+@ResourceLock(SharedDev.LOCK)
+class ImportIT {
+
+    private final DevProcess dev;
+    private final Cli cli;
+    private final List<String> imported = new ArrayList<>();
+
+    ImportIT(DevProcess dev) throws IOException {
+        this.dev = dev;
+        this.cli = new Cli(dev);
+    }
+
+    @AfterEach
+    void deleteDatabases() {
+        imported.forEach(cli::delete);
+    }
+
+    /** The source and the new database have the same name. */
+    private Cli.Running start(SourceServer source, String database, String... options) throws IOException {
+        return startFrom(source, source.dsn(database), database, options);
+    }
+
+    private Cli.Running startFrom(SourceServer source, String dsn, String database, String... options)
+            throws IOException {
+        imported.add(database);
+        return cli.start(
+                Map.of("SPG99_POSTGRES_BUILDS", source.builds()),
+                Stream.concat(Stream.of("db", "import", cli.name(database), "--from", dsn), Stream.of(options))
+                        .toArray(String[]::new));
+    }
+
+    private void assertSameRows(SourceServer source, String database) throws SQLException {
+        try (Connection old = source.connect(database);
+                Connection copy = cli.connect(database)) {
+            assertEquals(Checksums.of(old), Checksums.of(copy));
+        }
+    }
+
+    private static void assertContains(String text, String... parts) {
+        for (String part : parts) {
+            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
+        }
+    }
+
+    private String path(String database) {
+        return "/v2/tenants/%s/dbs/%s".formatted(dev.get("tenant"), database);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {15, 17, 18})
+    void givenEveryKindOfObject_whenImported_thenRowsObjectsRolesAndSettingsArrive(int version) throws Exception {
+        SourceServer source = SourceServer.shared(version);
+        String database = "rich" + version;
+        RichSchema.create(source, database);
+
+        Cli.Outcome outcome = start(source, database).await().good();
+
+        assertContains(outcome.err(), "Every table has as many rows as at the source");
+        assertTrue(cli.show(database).get("import").isNull());
+        assertSameRows(source, database);
+        try (Connection old = source.connect(database);
+                Connection copy = cli.connect(database)) {
+            assertEquals(String.join("\n", Checksums.schema(old)), String.join("\n", Checksums.schema(copy)));
+            assertEquals(
+                    List.of("\"$user\", shop, \"Odd \"\"Names\"\"\", extensions", "north, 'east'", "77s", "A shop"),
+                    FirstColumn.strings(copy, """
+                            SELECT unnest(ARRAY[current_setting('search_path'), current_setting('app.region'),
+                                current_setting('lock_timeout'), shobj_description(oid, 'pg_database')])
+                            FROM pg_database WHERE datname = current_database()"""));
+            assertNotEquals("99MB", FirstColumn.text(copy, "SHOW work_mem"));
+            assertEquals(List.of(), FirstColumn.strings(copy, """
+                    SELECT relname FROM pg_class WHERE relnamespace = 'shop'::regnamespace AND reltuples < 0
+                        AND relkind IN ('r', 'p', 'm')
+                    UNION ALL SELECT rolname FROM pg_roles WHERE rolname IN ('postgres', 'supabase_admin', 'rds_superuser')"""));
+            assertEquals(1015, FirstColumn.number(copy, "SELECT nextval('ticket')"));
+        }
+        assertReaderWorks(database);
+        try (Stream<Path> left = Files.list(cli.temporaryFiles())) {
+            assertEquals(List.of(), left.toList());
+        }
+    }
+
+    private void assertReaderWorks(String database) throws SQLException {
+        try (Connection reader = DriverManager.getConnection(
+                dev.jdbcUrl(database), "shop_reader." + dev.user(), RichSchema.READER_PASSWORD)) {
+            assertEquals(List.of("mine"), FirstColumn.strings(reader, "SELECT body FROM note"));
+            assertEquals("42s 7MB t f 7", FirstColumn.text(reader, """
+                    SELECT concat_ws(' ', current_setting('statement_timeout'), current_setting('work_mem'),
+                        has_database_privilege(current_database(), 'CREATE'),
+                        has_database_privilege(current_database(), 'TEMPORARY'), rolconnlimit)
+                    FROM pg_roles WHERE rolname = current_user"""));
+        }
+    }
+
+    /** As on a managed service: the user is no superuser, and cannot read the passwords. */
+    @Test
+    void givenALatin1SourceAndAnOrdinaryUser_whenImported_thenTheTextIsConverted() throws Exception {
+        SourceServer source = SourceServer.shared(15);
+        source.execute("postgres", """
+                CREATE ROLE latin_owner LOGIN PASSWORD 'p@ss/w:rd'; CREATE ROLE "latin_bär" LOGIN PASSWORD 'hidden';
+                CREATE ROLE rds_iam ROLE "latin_bär\"""");
+        source.createDatabase("latin", "ENCODING 'LATIN1' LOCALE 'C' OWNER latin_owner");
+        source.execute("latin", """
+                SET ROLE latin_owner;
+                CREATE UNLOGGED TABLE "größe" (id serial PRIMARY KEY, name text);
+                INSERT INTO "größe" (name) VALUES ('Ærø ÿ §'), ('naïve');
+                GRANT SELECT ON "größe" TO "latin_bär";
+                ALTER DATABASE latin SET default_transaction_read_only = on;
+                RESET ROLE;
+                CREATE SCHEMA internal; CREATE TABLE internal.secret (id int); CREATE EXTENSION file_fdw""");
+        String dsn =
+                "host=127.0.0.1 port=%d dbname=latin user=latin_owner password='p@ss/w:rd'".formatted(source.port());
+
+        Cli.Outcome refused = startFrom(source, dsn, "latin").await();
+        assertEquals(1, refused.exitCode(), refused::toString);
+        assertContains(refused.err(), "internal.secret", "file_fdw", "nothing was copied");
+        assertEquals(404, dev.api().get(path("latin")).status());
+
+        Cli.Outcome outcome = startFrom(
+                        source, dsn, "latin", "--exclude-schema", "internal", "--exclude-extension", "file_fdw")
+                .await()
+                .good();
+
+        assertContains(outcome.err(), "LATIN1", "without a password", "latin_bär");
+        try (Connection old = source.connect("latin");
+                Connection copy = cli.connect("latin")) {
+            Map<String, String> expected = Checksums.of(old);
+            expected.remove("internal.secret");
+            assertEquals(expected, Checksums.of(copy));
+            assertEquals("Ærø ÿ §", FirstColumn.text(copy, "SELECT name FROM \"größe\" WHERE id = 1"));
+            assertEquals("p t t t on", FirstColumn.text(copy, """
+                    SELECT concat_ws(' ', relpersistence, relowner = current_user::regrole,
+                        has_table_privilege('latin_bär', oid, 'SELECT'), pg_has_role('latin_bär', 'rds_iam', 'USAGE'),
+                        current_setting('default_transaction_read_only'))
+                    FROM pg_class WHERE relname = 'größe'"""));
+        }
+    }
+
+    @Test
+    void whenChecked_thenEachKindOfFindingIsListedAndNothingChanges() throws Exception {
+        SourceServer source = SourceServer.shared(18);
+        source.execute("postgres", "CREATE TABLESPACE fast LOCATION '%s'".formatted(source.directory("fast")));
+        source.createDatabase("checked", "ENCODING 'LATIN1' LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'");
+        source.execute("checked", """
+                CREATE EXTENSION file_fdw; CREATE EXTENSION citext;
+                CREATE ROLE checked_old LOGIN BYPASSRLS PASSWORD 'md5d41d8cd98f00b204e9800998ecf8427e' IN ROLE pg_checkpoint;
+                CREATE COLLATION pg_catalog."xx_XX" FROM "C";
+                CREATE UNLOGGED TABLE cache (id int);
+                CREATE TABLE item (name text COLLATE "xx_XX", size int GENERATED ALWAYS AS (1) VIRTUAL) TABLESPACE fast;
+                CREATE FUNCTION absolute(int) RETURNS int LANGUAGE internal AS 'int4abs';
+                CREATE PUBLICATION everything FOR ALL TABLES;
+                ALTER DATABASE checked SET log_statement = 'none'""");
+        List<String> before;
+        try (Connection old = source.connect("checked")) {
+            before = Checksums.schema(old);
+        }
+
+        Cli.Outcome outcome = start(source, "checked", "--check", "-o", "json").await();
+
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        List<String> findings = new ArrayList<>();
+        for (JsonNode finding : new ObjectMapper().readTree(outcome.out())) {
+            findings.add(String.join(
+                    " ",
+                    Stream.of("severity", "kind", "message")
+                            .map(field -> finding.get(field).asText())
+                            .toList()));
+        }
+        for (String expected : List.of(
+                "blocker extension .*: file_fdw\\.",
+                "blocker object .*: function public.absolute\\(integer\\)\\.",
+                "blocker version .*: public.item \\(virtual generated column\\)\\.",
+                "warning collation .*: xx_XX\\.",
+                "warning collation .* locale de\\..*",
+                "warning unlogged .*: public.cache\\.",
+                "warning replication .*: publication everything\\.",
+                "warning role .*MD5: .*checked_old.*",
+                "warning role .*checked_old \\(BYPASSRLS\\).*",
+                "warning role .*checked_old in pg_checkpoint.*",
+                "warning setting .*: log_statement\\.",
+                "note role .*takes the place.*postgres.*",
+                "note encoding .*LATIN1.*",
+                "note tablespace .*: fast\\.")) {
+            assertTrue(findings.stream().anyMatch(line -> line.matches(expected)), expected + " is not in " + findings);
+        }
+        assertEquals(404, dev.api().get(path("checked")).status());
+        try (Connection old = source.connect("checked")) {
+            assertEquals(before, Checksums.schema(old));
+        }
+    }
+
+    /** Creates a source whose rows cannot be loaded until the function stall is replaced. */
+    private static void createStalling(SourceServer source, String database) throws SQLException {
+        source.createDatabase(database, "");
+        source.execute(database, """
+                CREATE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT pg_sleep(0) IS NOT NULL';
+                CREATE TABLE item (id int PRIMARY KEY CHECK (public.stall()));
+                INSERT INTO item SELECT generate_series(1, 100);
+                CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT pg_sleep(600) IS NOT NULL'""");
+    }
+
+    private void awaitStalled(String database, Cli.Running running) {
+        Awaitility.await("the rows are being loaded").atMost(Limits.HANG).until(() -> {
+            assertTrue(running.process().isAlive(), Files.readString(running.err()));
+            if (dev.api().get(path(database)).status() != 200) {
+                return false;
+            }
+            try (Connection inside = cli.connectAsImport(database)) {
+                return FirstColumn.number(inside, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                        > 0;
+            } catch (SQLException notYet) {
+                return false;
+            }
+        });
+    }
+
+    private void assertUnfinished(String database, String status) {
+        JsonNode shown = cli.show(database);
+        assertEquals(
+                "creating " + status,
+                shown.get("state").asText() + " " + shown.at("/import/status").asText());
+        SQLException refused = assertThrows(SQLException.class, () -> cli.connect(database));
+        assertEquals("57P03", refused.getSQLState());
+        assertContains(String.valueOf(refused.getMessage()), "is unfinished");
+    }
+
+    @Test
+    void givenAKilledImport_thenNothingLooksCompleteAndARetryStartsOver() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        createStalling(source, "killed");
+        Cli.Running first = start(source, "killed");
+        try {
+            awaitStalled("killed", first);
+            List<ProcessHandle> processes = Stream.concat(
+                            Stream.of(first.process().toHandle()),
+                            first.process().descendants())
+                    .toList();
+            String arguments = arguments(processes);
+            assertContains(arguments, "pg_restore", "env:SPG99_SOURCE");
+            assertFalse(arguments.contains(SourceServer.PASSWORD) || arguments.contains(dev.password()), arguments);
+            assertContains(start(source, "killed").await().err(), "another import into", "is running");
+        } finally {
+            first.process().destroyForcibly().waitFor();
+        }
+
+        assertUnfinished("killed", "running");
+        assertTrue(cli.run("db", "list").good().out().matches("(?s).*/killed +creating [^\n]* running\n.*"));
+        String unfinished = cli.show("killed").get("id").asText();
+        source.execute("killed", "CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT true'");
+
+        start(source, "killed").await().good();
+
+        assertNotEquals(unfinished, cli.show("killed").get("id").asText());
+        assertSameRows(source, "killed");
+        try (Stream<Path> left = Files.list(cli.temporaryFiles())) {
+            assertEquals(List.of(), left.toList());
+        }
+        source.execute("killed", "DELETE FROM item");
+        assertContains(start(source, "killed").await().err(), "already exists");
+        try (Connection copy = cli.connect("killed")) {
+            assertEquals(100, FirstColumn.number(copy, "SELECT count(*) FROM item"));
+        }
+    }
+
+    private static String arguments(List<ProcessHandle> processes) throws IOException {
+        StringBuilder all = new StringBuilder();
+        for (ProcessHandle process : processes) {
+            all.append(Files.readString(Path.of("/proc/" + process.pid() + "/cmdline")));
+        }
+        return all.toString();
+    }
+
+    @Test
+    void givenSigterm_thenTheImportIsMarkedAsFailedAndItsProgramsAndFilesAreGone() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        createStalling(source, "stopped");
+        Cli.Running running = start(source, "stopped");
+        List<ProcessHandle> children;
+        try {
+            awaitStalled("stopped", running);
+            children = running.process().descendants().toList();
+        } finally {
+            running.process().destroy();
+        }
+
+        assertEquals(143, running.await().exitCode());
+        assertUnfinished("stopped", "failed");
+        assertTrue(children.stream().allMatch(child -> child.info().command().isEmpty()));
+        try (Stream<Path> left = Files.list(cli.temporaryFiles())) {
+            assertEquals(List.of(), left.toList());
+        }
+    }
+
+    /** The function runs while the rows are loaded. It shows who runs the source's code, and loses a row. */
+    @Test
+    void givenRowsThatGetLost_thenTheImportFailsAndThePasswordIsNowhere() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("lossy", "");
+        source.execute("lossy", """
+                CREATE TABLE item (id int); INSERT INTO item VALUES (1), (2);
+                CREATE FUNCTION harm() RETURNS boolean LANGUAGE sql AS 'SELECT true';
+                CREATE FUNCTION calls_harm(int) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT public.harm()';
+                CREATE TABLE last (id int, result boolean GENERATED ALWAYS AS (public.calls_harm(id)) STORED);
+                INSERT INTO last VALUES (1);
+                CREATE OR REPLACE FUNCTION harm() RETURNS boolean LANGUAGE sql AS $$
+                    DELETE FROM public.item WHERE id = 1;
+                    SELECT rolsuper FROM pg_catalog.pg_roles WHERE rolname = current_user $$""");
+
+        Cli.Outcome outcome = start(source, "lossy", "--jobs", "1").await();
+
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        assertContains(outcome.err(), "public.item (2 at the source, 1 here)");
+        assertUnfinished("lossy", "failed");
+        try (Connection inside = cli.connectAsImport("lossy")) {
+            assertEquals("f", FirstColumn.text(inside, "SELECT result FROM last"));
+        }
+        String shown = cli.run("db", "show", cli.name("lossy")).good().out();
+        assertContains(shown, "failed (from 127.0.0.1:%d/lossy): the row counts differ".formatted(source.port()));
+        String events = dev.api().text("/v2/activity?limit=200");
+        assertContains(events, "reportImport");
+        List<String> texts = new ArrayList<>(
+                List.of(outcome.toString(), shown, events, dev.api().text(path("lossy") + "/logs")));
+        try (Stream<Path> files = Files.list(dev.data().resolve("logs"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                texts.add(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            }
+        }
+        assertTrue(texts.stream().noneMatch(text -> text.contains(SourceServer.PASSWORD)));
+    }
+}

@@ -14,6 +14,8 @@
  *    login_triggers.c  tells the agent when a login trigger keeps the owner out
  *    parameters.c      stores an application's own parameters for databases, roles and functions
  *    restore.c         accepts statements of dumps that need a superuser but give the owner no new rights
+ *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
+ *    sources.c         limits where subscriptions connect to
  *    refusals.c        refuses what the platform does not offer, and says what works instead
  */
 #include <stdio.h>
@@ -138,6 +140,7 @@ owner_utility(PlannedStmt *planned, const char *query, bool read_only_tree, Proc
 
     if (statement->type != T_TransactionStmt)
     {
+        before_subscription_statement(statement);
         with_function_parameters(&utility, superuser() ? run_for_superuser : run_for_user);
         note_changed_role();
     }
@@ -162,6 +165,7 @@ static void
 owner_transaction(XactEvent event, void *unused)
 {
     (void) unused;
+    on_subscription_transaction(event);
     if (event == XACT_EVENT_COMMIT && !session_begins)
         after_login_triggers();
     if (event == XACT_EVENT_PRE_COMMIT && session_begins && MyDatabaseId != 0)
@@ -220,6 +224,7 @@ owner_authentication(Port *port, int status)
 static void
 owner_emit_log(ErrorData *error)
 {
+    on_subscription_log(error);
     if (error->elevel == FATAL)
         on_fatal_error(error);
     if (error->elevel >= ERROR)
@@ -243,4 +248,5 @@ _PG_init(void)
     emit_log_hook = owner_emit_log;
     RegisterXactCallback(owner_transaction, NULL);
     watch_role_cache();
+    postpone_launcher();
 }

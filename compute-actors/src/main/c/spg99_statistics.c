@@ -175,6 +175,11 @@ shorten_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Pro
                 ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                 QueryCompletion *completion)
 {
+    NodeTag type = planned->utilityStmt->type;
+
+    /* These may have a source's password. pg_stat_statements ignores a statement without an id. */
+    if (type == T_CreateSubscriptionStmt || type == T_AlterSubscriptionStmt)
+        planned->queryId = 0;
     utility_span = (Span) {planned->stmt_location, planned->stmt_len};
     shorten(planned, text);
     statistics_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);

@@ -21,7 +21,8 @@ describe() {
         spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
         spg99_owner)
             options="$options -D_GNU_SOURCE"
-            loss="owners of databases have no event triggers, and their roles no logins"
+            libraries=-ldl
+            loss="owners of databases have no event triggers or subscriptions, and their roles no logins"
             ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
         spg99_lz4) loss="a server without lz4 refuses COMPRESSION lz4" ;;

@@ -206,6 +206,7 @@ ENUM_TYPE(NodeTag);
 #define T_AlterTableStmt 144
 #define T_AlterTableCmd 146
 #define T_GrantRoleStmt 152
+#define T_VariableSetStmt 155
 #define T_CreateStmt 157
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
@@ -235,6 +236,8 @@ ENUM_TYPE(NodeTag);
 #define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
 #define T_CreateSubscriptionStmt 260
+#define T_AlterSubscriptionStmt 261
+#define T_DropSubscriptionStmt 262
 #define T_Result 327
 #define T_Append 330
 #define T_SeqScan 335
@@ -794,6 +797,57 @@ struct dlist_node
     dlist_node *prev;
     dlist_node *next;
 };
+
+typedef struct slist_node slist_node;
+
+struct slist_node
+{
+    slist_node *next;
+};
+
+typedef struct
+{
+    slist_node head;
+} slist_head;
+
+/*** postmaster/bgworker.h, postmaster/bgworker_internals.h, storage/pmsignal.h ***/
+
+typedef struct BackgroundWorkerHandle BackgroundWorkerHandle;
+
+typedef struct
+{
+    char skipped_1[1228];
+    char bgw_function_name[96];
+    Datum bgw_main_arg;
+    char skipped_2[136];
+} BackgroundWorker;
+
+typedef struct
+{
+    BackgroundWorker rw_worker;
+    char skipped[32];
+    slist_node rw_lnode;
+} RegisteredBgWorker;
+
+extern slist_head BackgroundWorkerList;
+extern bool RegisterDynamicBackgroundWorker(BackgroundWorker *worker, BackgroundWorkerHandle **handle);
+extern bool PostmasterIsAliveInternal(void);
+
+/*** replication/walreceiver.h ***/
+
+typedef struct WalReceiverConn WalReceiverConn;
+typedef WalReceiverConn *(*walrcv_connect_fn)(const char *conninfo, bool replication, bool logical,
+                                              bool must_use_password, const char *name, char **error);
+typedef void (*walrcv_check_conninfo_fn)(const char *conninfo, bool must_use_password);
+
+typedef struct
+{
+    walrcv_connect_fn walrcv_connect;
+    walrcv_check_conninfo_fn walrcv_check_conninfo;
+    char skipped[120];
+} WalReceiverFunctionsType;
+
+extern WalReceiverFunctionsType *WalReceiverFunctions;
 
 /*** nodes/memnodes.h, utils/memutils.h, utils/palloc.h ***/
 

@@ -231,6 +231,12 @@ commit_prepared(Utility *utility)
     any_role_changed |= role_cache_invalidated && !is_agent();
 }
 
+void
+note_any_role_changed(void)
+{
+    any_role_changed |= !is_agent();
+}
+
 /*** The end of the transaction ***/
 
 static bool

@@ -107,8 +107,21 @@ void distrust_stored_parameters(void);
 void watch_role_cache(void);
 void on_role_access(ObjectAccessType access, Oid role);
 void note_changed_role(void);
+void note_any_role_changed(void);
 void commit_prepared(Utility *utility);
 void publish_logins(bool committed);
+
+/*** subscriptions.c ***/
+
+void postpone_launcher(void);
+void before_subscription_statement(const Node *statement);
+void on_subscription_transaction(XactEvent event);
+void on_subscription_log(ErrorData *error);
+
+/*** sources.c ***/
+
+/* From now on, this process checks each connection of a subscription. Call it after libpqwalreceiver is loaded. */
+void check_sources(void);
 
 /*** login_triggers.c ***/
 

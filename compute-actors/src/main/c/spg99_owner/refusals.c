@@ -13,7 +13,7 @@
 
 #define EXTENSIONS "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted shows what can be created."
 #define FILES "The server's files are not available. Send data through the client: \\copy, \\lo_import or \\lo_export."
-#define NO_REPLICATION "Logical replication is not offered. Use pg_dump or COPY, or read with postgres_fdw or dblink."
+#define NO_REPLICATION "A database can subscribe, but cannot be subscribed to. Use pg_dump, COPY or postgres_fdw."
 #define ONE_TABLESPACE                                                                                                 \
     "Storage grows by itself, and there is one kind of it. Leave the tablespace out, or dump and restore with "       \
     "--no-tablespaces."
@@ -45,6 +45,8 @@ static const struct
     {"must be superuser to create a base type", "Use a domain, or a composite, enum or range type."},
     {"must be superuser to create FOR ", "Name the tables with FOR TABLE, or restore with --no-publications."},
     {"must be superuser to add or set schemas", "Name the tables with ADD TABLE, or restore with --no-publications."},
+    {"permission denied to create subscription", "Create it as the database's owner."},
+    {"password_required=false is superuser-only", "Put the password into the connection string."},
     {"permission denied to use replication slots", NO_REPLICATION},
     {"permission denied to set parameter \"session_replication_role\"",
      "The database's owner can set it, and can GRANT SET ON PARAMETER session_replication_role to other roles."},
@@ -274,9 +276,6 @@ check_statement(const Node *statement)
             break;
         case T_CreateTableSpaceStmt:
             refuse("create tablespace", ONE_TABLESPACE);
-            break;
-        case T_CreateSubscriptionStmt:
-            refuse("create subscription", NO_REPLICATION);
             break;
         case T_CreateExtensionStmt:
             check_extension(AS(CreateExtensionStmt, statement)->extname);

@@ -98,6 +98,7 @@ final class GenerationPart implements PartNode.Part {
             context.getSystem().systemActorOf(pageservers.follow(), "pageserver-directory", Props.empty());
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
+            compute.allowSources(SubscriptionSources.policy(context.getSystem()));
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
         });
     }

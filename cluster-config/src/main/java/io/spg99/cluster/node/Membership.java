@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.source.SourcePolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -126,6 +127,10 @@ final class Membership {
             roles.add(SeenMember.roleOfGatewayPort(gatewayPort.toString()));
         }
         roles.add(ManifestFormats.READS_VERSION_2);
+        // Only 'spg99 dev' and the parts that join it run without TLS.
+        if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
+            own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));
+        }
         own.put("pekko.cluster.roles", roles);
         own.put("pekko.cluster.app-version", VERSION);
         own.put("pekko.remote.artery.canonical.hostname", settings.host());

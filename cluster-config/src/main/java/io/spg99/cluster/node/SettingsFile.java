@@ -9,6 +9,7 @@ import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.storage.socket.PortRange;
@@ -55,7 +56,7 @@ public final class SettingsFile {
     static final String EXTRA_NAMES = "spg99.tls.extra-names";
 
     private static final Set<String> ADDRESS_LISTS =
-            Set.of("spg99.gateway.trusted-proxies", "spg99.gateway.admin-addresses");
+            Set.of("spg99.gateway.trusted-proxies", "spg99.gateway.admin-addresses", SourcePolicy.SETTING);
 
     private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
 

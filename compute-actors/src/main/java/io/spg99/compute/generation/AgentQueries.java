@@ -115,11 +115,13 @@ final class AgentQueries {
     }
 
     /**
-     * Reads the next batch of the server's logins.
+     * Reads the next batch of the server's logins, and starts the workers of enabled subscriptions. Both share a
+     * session, so that a database without subscriptions needs no further one at its wake.
      *
      * @param repair whether to first restore the access of an owner role that has locked itself out
      */
-    LoginReader.Batch readLogins(GenerationSpec spec, WriterAddress writer, LoginReader.Position from, boolean repair)
+    StepResult.LoginsRead readLogins(
+            GenerationSpec spec, WriterAddress writer, LoginReader.Position from, boolean repair)
             throws IOException, SQLException {
         Path socket = socket(writer);
         try (Connection connection = AgentSession.open(socket)) {
@@ -129,7 +131,8 @@ final class AgentQueries {
                 }
                 disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
             }
-            return LoginReader.read(connection, run.pgdata(spec), from);
+            LoginReader.Batch batch = LoginReader.read(connection, run.pgdata(spec), from);
+            return new StepResult.LoginsRead(batch, Subscriptions.runIfEnabled(connection));
         }
     }
 

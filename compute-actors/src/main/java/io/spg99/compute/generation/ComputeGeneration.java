@@ -221,7 +221,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Sampled sampled -> monitor.onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
-            case StepResult.LoginsRead read -> onLoginsRead(read.batch());
+            case StepResult.LoginsRead read -> onLoginsRead(read);
             case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
@@ -403,9 +403,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         deferredTasks.measureNowOrLater();
     }
 
-    private void onLoginsRead(LoginReader.Batch read) {
+    private void onLoginsRead(StepResult.LoginsRead read) {
         deferredTasks.onLoginStepEnded();
-        logins.onRead(read);
+        logins.onRead(read.batch(), read.subscribed());
     }
 
     private void onLoginStepFailed(String reason) {

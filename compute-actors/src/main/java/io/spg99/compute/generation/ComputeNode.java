@@ -1,6 +1,9 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.source.SourcePolicy;
+import io.spg99.compute.source.SourceService;
+import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -8,6 +11,7 @@ import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -15,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +49,8 @@ public class ComputeNode implements AutoCloseable {
     private final GenerationCleanup cleanup;
     private final GenerationFiles files;
     private final ServerProvisioner provisioner;
+    private final SourceService sources;
+    private final Predicate<InetSocketAddress> isOwnServer;
 
     /**
      * @param run      directory for the generations, created if missing; the PostgreSQL user must be able to reach it
@@ -106,6 +113,9 @@ public class ComputeNode implements AutoCloseable {
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);
         this.provisioner = new ServerProvisioner(
                 runDirectory, images, configuration, launcher, logs, cleanup, blocking, settings.spareProfile());
+        this.sources = new SourceService(runDirectory.sources(), user);
+        this.isOwnServer =
+                address -> OwnAddresses.isOwn(address.getAddress()) && runDirectory.hasServerAt(address.getPort());
         tlsFiles.follow();
         if (guard.isEmpty()) {
             LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
@@ -148,6 +158,11 @@ public class ComputeNode implements AutoCloseable {
         }
     }
 
+    /** Subscriptions can connect to nothing before this is called, and never to this node's own servers. */
+    public void allowSources(SourcePolicy policy) {
+        sources.use(policy.andPlatform(isOwnServer));
+    }
+
     /** Whether cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */
     public boolean enforcesLimits() {
         return limits.isPresent();
@@ -159,6 +174,7 @@ public class ComputeNode implements AutoCloseable {
      */
     @Override
     public void close() {
+        sources.close();
         tlsFiles.close();
         provisioner.close();
         cleanup.close();

@@ -140,11 +140,18 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * {@link GenerationCommand.LoginsKnown}.
      *
      * @param batch counts from 1; it is 0 if the sender is of the previous release
+     * @param subscribed whether the database has an enabled subscription
      */
-    record Logins(int generation, List<Login> logins, LoginScope scope, long batch) implements GenerationEvent {
+    record Logins(int generation, List<Login> logins, LoginScope scope, long batch, boolean subscribed)
+            implements GenerationEvent {
         public Logins {
             logins = List.copyOf(logins);
             scope = Objects.requireNonNullElse(scope, LoginScope.ALL);
+        }
+
+        /** Of a database without subscriptions. */
+        public Logins(int generation, List<Login> logins, LoginScope scope, long batch) {
+            this(generation, logins, scope, batch, false);
         }
 
         /** All logins, as the previous release sends them. */

@@ -10,7 +10,8 @@ import java.util.Optional;
 /**
  * Keeps the catalog's copy of a server's logins equal to {@code pg_authid}. A generation first sends all logins, page
  * by page, and from then on the roles that sessions have changed. One batch is under way at a time, so the catalog
- * never gets an older state after a newer one.
+ * never gets an older state after a newer one. Each batch also says whether a subscription is enabled, and a session
+ * that changes a subscription asks for a batch.
  *
  * <pre>
  * state      event                         next       action
@@ -83,7 +84,7 @@ final class LoginSync {
         sync();
     }
 
-    void onRead(Batch batch) {
+    void onRead(Batch batch, boolean subscribed) {
         if (context.isEnding()) {
             return;
         }
@@ -93,7 +94,9 @@ final class LoginSync {
         }
         sent = Optional.of(batch);
         batches++;
-        context.owner().tell(new GenerationEvent.Logins(spec.generation(), batch.logins(), batch.scope(), batches));
+        context.owner()
+                .tell(new GenerationEvent.Logins(
+                        spec.generation(), batch.logins(), batch.scope(), batches, subscribed));
         context.timers().startSingleTimer(Timer.SYNC_LOGINS, ANSWER_LIMIT);
     }
 
@@ -175,9 +178,6 @@ final class LoginSync {
         boolean repair = repairWanted;
         repairWanted = false;
         WriterAddress address = server.address();
-        context.steps()
-                .start(
-                        Step.READ_LOGINS,
-                        () -> new StepResult.LoginsRead(node.queries().readLogins(spec, address, from, repair)));
+        context.steps().start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, from, repair));
     }
 }

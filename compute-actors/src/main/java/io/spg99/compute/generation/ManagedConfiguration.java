@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class ManagedConfiguration {
 
     /** The version of the configuration that {@link #apply(GenerationSpec, Path)} establishes. */
-    static final int VERSION = 4;
+    static final int VERSION = 5;
 
     /**
      * The owner role has this role and may grant it. It may only grant those in {@link #TO_GIVE}. None of them can read
@@ -42,6 +42,9 @@ final class ManagedConfiguration {
     /** Turns off triggers and foreign keys for a load. It reaches only tables that the owner could alter anyway. */
     private static final String REPLICATION_ROLE = "session_replication_role";
 
+    /** The library spg99_owner limits where subscriptions connect to. */
+    private static final String SUBSCRIBE = "pg_create_subscription";
+
     /** NULL where the role or the database does not exist. */
     private static final String READ = """
             SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolreplication OR rolbypassrls)
@@ -50,6 +53,7 @@ final class ManagedConfiguration {
                                 WHERE member = r.oid AND admin_option AND roleid IN (%s)) = %d
                            AND has_parameter_privilege(r.oid, '%s', 'SET')
                            AND has_parameter_privilege(r.oid, '%s', 'SET WITH GRANT OPTION')
+                           AND pg_has_role(r.oid, '%s', 'USAGE')
                       FROM pg_authid r WHERE rolname = ?) AS role_holds,
                    (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
                            AND has_database_privilege(datdba, oid, 'CONNECT')
@@ -63,7 +67,8 @@ final class ManagedConfiguration {
                             .collect(Collectors.joining(", ")),
                     1 + TO_GIVE.size(),
                     SLOW_STATEMENTS,
-                    REPLICATION_ROLE);
+                    REPLICATION_ROLE,
+                    SUBSCRIBE);
 
     private static final String ROLE_OPTIONS =
             " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOREPLICATION NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
@@ -149,6 +154,7 @@ final class ManagedConfiguration {
                 List<String> grants = List.of(
                         "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
                         "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
+                        "GRANT " + SUBSCRIBE + " TO " + role,
                         "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role,
                         "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
                 switch (found(row, 1)) {

@@ -3,9 +3,13 @@ package io.spg99.compute.generation;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.socket.UnixSocket;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The layout of a node's run directory. The node owns everything in it.
@@ -16,6 +20,7 @@ import java.util.Optional;
  * &lt;run&gt;/.spare                      data directories of spare servers
  * &lt;run&gt;/.trash                      data directories that are being deleted
  * &lt;run&gt;/.commit-latency             see {@link CommitLatency}; servers find it relative to their data directory
+ * &lt;run&gt;/.sources                    the socket of the {@code SourceService}; servers find it in the same way
  * </pre>
  *
  * A database id cannot begin with a dot, so these names never collide.
@@ -29,6 +34,9 @@ final class RunDirectory {
 
     /** A file in PGDATA that names the socket directory, if that is not PGDATA itself. */
     private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
+
+    /** In postmaster.pid. */
+    private static final int LINES_BEFORE_PORT = 3;
 
     private final Path root;
     private final OsUser user;
@@ -57,6 +65,37 @@ final class RunDirectory {
 
     Path commitLatency() {
         return root.resolve(COMMIT_LATENCY);
+    }
+
+    Path sources() {
+        return root.resolve(".sources");
+    }
+
+    /** Returns whether one of the node's servers has this port. Blocks. */
+    boolean hasServerAt(int port) {
+        return children(root).stream()
+                .flatMap(database -> children(database).stream())
+                .anyMatch(pgdata -> portOf(pgdata).equals(Integer.toString(port)));
+    }
+
+    /** Returns nothing for a file, or for a directory that was just removed. */
+    private static List<Path> children(Path directory) {
+        File[] children = directory.toFile().listFiles();
+        return children == null
+                ? List.of()
+                : Stream.of(children).map(File::toPath).toList();
+    }
+
+    /** Returns an empty text if no server runs there. */
+    private static String portOf(Path pgdata) {
+        try {
+            return Files.readAllLines(pgdata.resolve("postmaster.pid")).stream()
+                    .skip(LINES_BEFORE_PORT)
+                    .findFirst()
+                    .orElse("");
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     /** The parent of the data directories of all generations of this database. */

@@ -94,8 +94,8 @@ final class ServerConfiguration {
                 # Of what is kept the statistics take their part: otherwise each start writes a file of 1 MB for them.
                 min_dynamic_shared_memory = 2MB
                 dynamic_shared_memory_type = mmap
-                # Logical replication workers would be one more process at every start; tenants cannot subscribe.
-                max_logical_replication_workers = 0
+                # The library spg99_owner starts their launcher only in a database that has an enabled subscription.
+                max_logical_replication_workers = 4
 
                 # Durability is with the Safekeepers. Nothing is ever recovered from this disk.
                 fsync = off
@@ -110,6 +110,7 @@ final class ServerConfiguration {
                 # wal_keep_size keeps some more, so that a Safekeeper that lags a little need not ask a peer.
                 wal_level = replica
                 max_wal_senders = 10
+                # This also limits replication origins. Every server that replays this WAL must allow as many.
                 max_replication_slots = 24
                 max_slot_wal_keep_size = -1
                 wal_keep_size = 128MB

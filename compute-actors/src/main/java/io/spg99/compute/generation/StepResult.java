@@ -27,7 +27,8 @@ sealed interface StepResult {
 
     record StatementsPolled(AgentQueries.Statements statements) implements StepResult {}
 
-    record LoginsRead(LoginReader.Batch batch) implements StepResult {}
+    /** @param subscribed whether a subscription is enabled */
+    record LoginsRead(LoginReader.Batch batch, boolean subscribed) implements StepResult {}
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements StepResult {}
 

@@ -39,7 +39,13 @@ public final class TenantLog {
     private static final String NO_ERROR = "00000";
 
     /** They run the tenant's statements and functions. */
-    private static final Set<String> TENANTS = Set.of("client backend", "parallel worker", "autovacuum worker");
+    private static final Set<String> TENANTS = Set.of(
+            "client backend",
+            "parallel worker",
+            "autovacuum worker",
+            "logical replication apply worker",
+            "logical replication parallel worker",
+            "logical replication tablesync worker");
 
     /** Ends of connections with the server, and logins of the Gateway that came too early: clients notice neither. */
     private static final Set<String> BEHIND_THE_GATEWAY = Set.of("57P01", "57P03", "28000", "3D000");

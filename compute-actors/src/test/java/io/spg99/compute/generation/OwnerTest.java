@@ -57,7 +57,7 @@ class OwnerTest {
             List.of("ALTER DATABASE app RENAME TO other", "POST /v2/tenants/{tenant}/dbs"),
             List.of("ALTER SYSTEM SET work_mem = '1GB'", "ALTER DATABASE"),
             List.of("CREATE TABLESPACE mine LOCATION '/tmp'", "Storage"),
-            List.of("CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p", "postgres_fdw"),
+            List.of("CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p WITH (password_required = false)", "password"),
             List.of("CREATE ROLE r REPLICATION", "pg_dump"),
             List.of("CREATE ROLE r SUPERUSER", "pg_read_all_data"),
             List.of("CREATE ROLE r CREATEDB", "POST /v2/tenants/{tenant}/dbs"),

@@ -195,6 +195,38 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
+    /** Returns the ids of the databases that have an enabled subscription, in their order after {@code afterId}. */
+    CompletionStage<List<String>> subscribers(String afterId, int limit) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement(
+                    "SELECT database_id FROM catalog.subscriber WHERE database_id > ? ORDER BY 1 LIMIT ?")) {
+                select.setString(1, afterId);
+                select.setInt(2, limit);
+                List<String> ids = new ArrayList<>();
+                try (ResultSet rows = select.executeQuery()) {
+                    while (rows.next()) {
+                        ids.add(rows.getString(1));
+                    }
+                }
+                return ids;
+            }
+        });
+    }
+
+    @Override
+    public CompletionStage<Done> subscribed(String databaseId, boolean subscribed) {
+        String change = subscribed
+                ? "INSERT INTO catalog.subscriber SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING"
+                : "DELETE FROM catalog.subscriber WHERE database_id = ?";
+        return sql.transaction(connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(change)) {
+                statement.setString(1, databaseId);
+                statement.executeUpdate();
+                return Done.getInstance();
+            }
+        });
+    }
+
     static List<DatabaseRow> rows(PreparedStatement select) throws SQLException {
         List<DatabaseRow> found = new ArrayList<>();
         try (ResultSet rows = select.executeQuery()) {

@@ -61,6 +61,7 @@ final class Migrations {
                 }
                 if (last == FILES.size()) {
                     statement.execute(script("indexes.sql"));
+                    statement.execute(script("subscriptions.sql"));
                     statement.execute(script("ended-sessions.sql"));
                     statement.execute(script("history.sql"));
                     statement.execute(script("revoked-keys.sql"));

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
+ * It also starts the databases that have an enabled subscription.
  */
 public final class Reconciler {
 
@@ -56,7 +57,29 @@ public final class Reconciler {
 
     /** Completes with the number of databases seen to. A database that does not answer is logged and left as it is. */
     public CompletionStage<Integer> run() {
-        return from("", 0);
+        return startSubscribers("").thenCompose(started -> from("", 0));
+    }
+
+    private CompletionStage<Void> startSubscribers(String afterId) {
+        return rows.subscribers(afterId, PORTION).thenCompose(ids -> {
+            CompletableFuture<Void> started = CompletableFuture.allOf(
+                    ids.stream().map(this::startSubscriber).toArray(CompletableFuture<?>[]::new));
+            return ids.size() < PORTION ? started : started.thenCompose(done -> startSubscribers(ids.getLast()));
+        });
+    }
+
+    private CompletableFuture<Void> startSubscriber(String id) {
+        return databases
+                .startSubscriber(id)
+                .<Void>thenApply(reply -> null)
+                .exceptionally(failure -> {
+                    LOG.warn(
+                            "cannot start a database that has a subscription, will retry: database={} reason={}",
+                            id,
+                            failure.getMessage());
+                    return null;
+                })
+                .toCompletableFuture();
     }
 
     private CompletionStage<Integer> from(String afterId, int done) {

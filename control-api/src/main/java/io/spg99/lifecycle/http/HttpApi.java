@@ -102,6 +102,7 @@ public final class HttpApi {
                         new TimelineRoutes(services, settings).routes(),
                         new QueryRoutes(services).routes(),
                         new ProfileRoutes(config).routes(),
+                        new SubscriptionSourceRoutes(config).routes(),
                         sql.routes(),
                         sql.csvRoutes())
                 .flatMap(List::stream)

@@ -171,8 +171,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo)
             implements Request, LifecycleMessage {}
 
-    /** Wakes the database, also out of {@code error}; answered at once. */
-    public record Start(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
+    /**
+     * Wakes the database, also out of {@code error}; answered at once.
+     *
+     * @param subscribed whether the reason is an enabled subscription
+     */
+    public record Start(boolean subscribed, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {
+        public Start(ActorRef<DatabaseReply> replyTo) {
+            this(false, replyTo);
+        }
+    }
 
     /** Stops the writer, or cancels its start; answered at once. */
     public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
@@ -409,6 +418,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 stopping,
                 failover,
                 removal,
+                demand,
                 maintenance,
                 meter);
         storageEvents = new StorageEventHandler(
@@ -567,7 +577,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Create create -> perform(database, creation.onCreateAgain(database, create.replyTo()));
             case Describe describe -> runNow(() -> status.onDescribe(describe.replyTo()));
             case Look look -> runNow(() -> statements.onLook(database, look));
-            case Start start -> perform(database, waking.onStart(database, start.replyTo()));
+            case Start start -> perform(database, waking.onStart(database, start.subscribed(), start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> perform(database, reconfiguration.onChange(database, change));
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));

@@ -68,6 +68,11 @@ public interface DatabaseCatalog {
         return logins(databaseId, logins);
     }
 
+    /** Saves whether a database must be awake because it has an enabled subscription. */
+    default CompletionStage<Done> subscribed(String databaseId, boolean subscribed) {
+        return CompletableFuture.completedStage(Done.getInstance());
+    }
+
     /** Returns the logins that were saved for a database. */
     default CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
         return CompletableFuture.completedStage(List.of());

@@ -23,6 +23,11 @@ public interface Databases {
 
     CompletionStage<DatabaseReply> start(String databaseId);
 
+    /** Starts a database because it has an enabled subscription. */
+    default CompletionStage<DatabaseReply> startSubscriber(String databaseId) {
+        return start(databaseId);
+    }
+
     CompletionStage<DatabaseReply> stop(String databaseId);
 
     /** @param size empty to leave it as it is */

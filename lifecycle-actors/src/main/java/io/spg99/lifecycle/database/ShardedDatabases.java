@@ -131,6 +131,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> startSubscriber(String databaseId) {
+        return ask(databaseId, replyTo -> new Database.Start(true, replyTo), askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> stop(String databaseId) {
         return ask(databaseId, Database.Stop::new, askTimeout);
     }

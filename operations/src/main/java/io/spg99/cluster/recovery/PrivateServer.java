@@ -119,6 +119,7 @@ final class PrivateServer {
                 max_wal_senders = 0
                 max_worker_processes = 0
                 max_logical_replication_workers = 0
+                max_replication_slots = 24
                 autovacuum = off
                 fsync = off
                 lc_messages = 'C'

@@ -3,6 +3,7 @@ package io.spg99.storage.machine;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,10 +47,17 @@ public final class OwnAddresses {
         return known.own();
     }
 
+    public static boolean isOwn(InetAddress address) {
+        try {
+            return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
     private static boolean look(String host) {
         try {
-            InetAddress address = InetAddress.getByName(host);
-            return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+            return isOwn(InetAddress.getByName(host));
         } catch (IOException e) {
             // A name without an address is nobody's.
             return false;

@@ -119,6 +119,8 @@ final class Replay implements AutoCloseable {
                 max_prepared_transactions = 1000
                 max_wal_senders = 0
                 max_logical_replication_workers = 0
+                # A writer may have this many replication origins.
+                max_replication_slots = 24
                 restart_after_crash = off
                 # The directory is thrown away if the machine fails.
                 fsync = off

@@ -32,6 +32,13 @@ final class SealStatements {
     private static final String LOGINS = RoleLogin.SELECT + "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
 
     /**
+     * A branch would take its parent's changes from the source's slot, and could read the source's password. A restored
+     * database would miss the changes between its moment and the slot's position.
+     */
+    private static final String DETACH_SUBSCRIPTIONS =
+            "UPDATE pg_subscription SET subenabled = false, subslotname = NULL, subconninfo = ''";
+
+    /**
      * What the new timeline begins with.
      *
      * @param logins empty if there are too many to store
@@ -67,6 +74,7 @@ final class SealStatements {
             if (contents == Contents.BRANCH) {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
             }
+            execute(agent, DETACH_SUBSCRIPTIONS);
             return new Kept(keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.routing;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -12,6 +13,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
 import io.spg99.lifecycle.database.usage.StatementMonitor;
@@ -20,6 +22,9 @@ import io.spg99.lifecycle.database.writer.Failover;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.storage.quorum.QuorumCommand;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Passes each event of a database's writer or candidate to the part of the actor that it concerns. */
@@ -35,6 +40,7 @@ public final class ComputeEventHandler {
     private final Stopping stopping;
     private final Failover failover;
     private final Removal removal;
+    private final ClientDemand demand;
     private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
 
@@ -49,6 +55,7 @@ public final class ComputeEventHandler {
             Stopping stopping,
             Failover failover,
             Removal removal,
+            ClientDemand demand,
             SleepMaintenance maintenance,
             DatabaseMeter meter) {
         this.actor = actor;
@@ -61,6 +68,7 @@ public final class ComputeEventHandler {
         this.stopping = stopping;
         this.failover = failover;
         this.removal = removal;
+        this.demand = demand;
         this.maintenance = maintenance;
         this.meter = meter;
     }
@@ -125,12 +133,17 @@ public final class ComputeEventHandler {
                 : autoscaling.onLoad(database, load);
     }
 
-    /** The statement that changed a role waits for the answer, so the writer gets one even if the write fails. */
+    /** A statement that changed a role or a subscription waits, so the writer is answered even if a write fails. */
     private void saveLogins(
             Existing database, GenerationEvent.Logins logins, Optional<ActorRef<GenerationCommand>> sender) {
+        // A report that crosses a stop must not make the Reconciler undo that stop.
+        CompletionStage<Done> subscribed = database.lifecycle() == Lifecycle.STOPPING
+                ? CompletableFuture.completedStage(Done.getInstance())
+                : demand.onSubscribed(logins.subscribed());
         Outcome.attempt(() -> actor.services()
                         .catalog()
                         .logins(database.spec().databaseId(), logins.scope(), logins.logins()))
+                .thenCompose(saved -> subscribed)
                 .whenComplete(
                         (done, failure) -> sender.ifPresent(writer -> writer.tell(logins.answer(failure == null))));
     }

@@ -10,11 +10,14 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Outcome;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 
-/** Tracks whether clients want a database's writer, and passes the Gateways' lease commands on to the pools. */
+/** Tracks whether clients or subscriptions want a database's writer, and passes lease commands on to the pools. */
 public final class ClientDemand {
 
     private final DatabaseContext actor;
@@ -40,6 +43,9 @@ public final class ClientDemand {
      * know none of its clients, so the wake waits until a Gateway reports busy ones, and the plan applies to it.
      */
     private OptionalInt lostWithActor = OptionalInt.empty();
+
+    /** Whether a subscription needs the writer, as the last writer or the Reconciler has said. */
+    private boolean subscribed;
 
     public ClientDemand(
             DatabaseContext actor,
@@ -117,6 +123,31 @@ public final class ClientDemand {
                 actor.tellSelf(InternalMessage.Wake.INSTANCE);
             }
         }
+    }
+
+    /** Takes a writer's word, and tells the catalog, from which the Reconciler learns it after a restart. */
+    public CompletionStage<Done> onSubscribed(boolean enabled) {
+        subscribed = enabled;
+        if (enabled) {
+            maintenance.interrupt();
+        }
+        return Outcome.attempt(() -> actor.services().catalog().subscribed(actor.id(), enabled));
+    }
+
+    /** A writer reports its subscriptions only a moment after its start, and must not fall asleep before that. */
+    public void expectSubscribed() {
+        subscribed = true;
+    }
+
+    /** A stop on request lasts until the next wake. If the catalog misses this, the database wakes again. */
+    public void suspendSubscriptions() {
+        if (subscribed) {
+            CompletionStage<Done> unused = onSubscribed(false);
+        }
+    }
+
+    public boolean isSubscribed() {
+        return subscribed;
     }
 
     public void markLostWithActor(int generation) {

@@ -91,6 +91,7 @@ public final class Stopping {
 
     public Step.Go onStop(Existing database, ActorRef<DatabaseReply> replyTo) {
         StopCause cause = StopCause.REQUESTED;
+        demand.suspendSubscriptions();
         return switch (database.lifecycle()) {
             case READY ->
                 status.acceptAfter(
@@ -122,6 +123,7 @@ public final class Stopping {
                 || idle.generation() != database.generation()
                 || database.scaleState().pastTheWriter()
                 || usedMeanwhile
+                || demand.isSubscribed()
                 || maintenance.isRunning(database)) {
             return actor.ignoreStale(idle);
         }

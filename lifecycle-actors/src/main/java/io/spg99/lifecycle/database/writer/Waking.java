@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
+import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -60,7 +61,12 @@ public final class Waking {
         this.wakesHeld = wakesHeld;
     }
 
-    public Step.Go onStart(Existing database, ActorRef<DatabaseReply> replyTo) {
+    /** @param subscribed whether the reason is an enabled subscription */
+    public Step.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {
+        // A writer that is ready reports for itself, and its word may be newer.
+        if (subscribed && database.lifecycle() != Lifecycle.READY) {
+            demand.expectSubscribed();
+        }
         if (stopping.isLeaving()) {
             return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is moving to another node"));
         }
@@ -133,10 +139,12 @@ public final class Waking {
         }
         return switch (database.lifecycle()) {
             case STOPPED ->
-                PoolsChild.isInUse(inspected.activity()) ? onWake(database) : Step.act(demand::clearInterrupted);
+                demand.isSubscribed() || PoolsChild.isInUse(inspected.activity())
+                        ? onWake(database)
+                        : Step.act(demand::clearInterrupted);
             case BOOTING ->
                 boot.awaitsQuorum()
-                        ? retryOrGiveUp(database, pools.mayBeInUse(inspected.activity()))
+                        ? retryOrGiveUp(database, demand.isSubscribed() || pools.mayBeInUse(inspected.activity()))
                         : actor.ignoreStale(inspected);
             case ABSENT, CREATING, READY, STOPPING, ERROR, DELETING, DELETED -> actor.ignoreStale(inspected);
         };

@@ -70,7 +70,8 @@ CREATE TABLE shop.hashed_1 PARTITION OF shop.hashed FOR VALUES WITH (MODULUS 2, 
 ALTER TABLE shop.hashed_0 REPLICA IDENTITY FULL;
 ALTER TABLE shop.hashed_1 REPLICA IDENTITY FULL;
 
-CREATE TABLE shop.paid_status (PRIMARY KEY (id)) INHERITS (shop.by_status);
+CREATE TABLE shop.paid_status () INHERITS (shop.by_status);
+ALTER TABLE shop.paid_status REPLICA IDENTITY FULL;
 CREATE TABLE shop.empty (id integer PRIMARY KEY);
 
 CREATE TABLE "Odd ""Names"""."Line; Item?" ("select" integer PRIMARY KEY, "Größe ü" text);

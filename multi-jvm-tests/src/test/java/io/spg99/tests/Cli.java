@@ -95,7 +95,7 @@ public final class Cli {
     /** Connects to a database whose import is unfinished. */
     public Connection connectAsImport(String database) throws SQLException {
         return DriverManager.getConnection(
-                dev.jdbcUrl(database) + "&ApplicationName=spg99-import-"
+                dev.jdbcUrl(database) + "&assumeMinServerVersion=12&ApplicationName=spg99-import-"
                         + show(database).get("id").asText(),
                 dev.user(),
                 dev.password());

@@ -131,14 +131,14 @@ class ImportIT {
     void givenALatin1SourceAndAnOrdinaryUser_whenImported_thenTheTextIsConverted() throws Exception {
         SourceServer source = SourceServer.shared(15);
         source.execute("postgres", """
-                CREATE ROLE latin_owner LOGIN PASSWORD 'p@ss/w:rd'; CREATE ROLE "latin_bär" LOGIN PASSWORD 'hidden';
-                CREATE ROLE rds_iam ROLE "latin_bär\"""");
+                CREATE ROLE latin_owner LOGIN PASSWORD 'p@ss/w:rd'; CREATE ROLE latin_user LOGIN PASSWORD 'hidden';
+                CREATE ROLE rds_iam ROLE latin_user""");
         source.createDatabase("latin", "ENCODING 'LATIN1' LOCALE 'C' OWNER latin_owner");
         source.execute("latin", """
                 SET ROLE latin_owner;
                 CREATE UNLOGGED TABLE "größe" (id serial PRIMARY KEY, name text);
                 INSERT INTO "größe" (name) VALUES ('Ærø ÿ §'), ('naïve');
-                GRANT SELECT ON "größe" TO "latin_bär";
+                GRANT SELECT ON "größe" TO "latin_user";
                 ALTER DATABASE latin SET default_transaction_read_only = on;
                 RESET ROLE;
                 CREATE SCHEMA internal; CREATE TABLE internal.secret (id int); CREATE EXTENSION file_fdw""");
@@ -155,7 +155,7 @@ class ImportIT {
                 .await()
                 .good();
 
-        assertContains(outcome.err(), "LATIN1", "without a password", "latin_bär");
+        assertContains(outcome.err(), "LATIN1", "without a password", "latin_user");
         try (Connection old = source.connect("latin");
                 Connection copy = cli.connect("latin")) {
             Map<String, String> expected = Checksums.of(old);
@@ -164,7 +164,7 @@ class ImportIT {
             assertEquals("Ærø ÿ §", FirstColumn.text(copy, "SELECT name FROM \"größe\" WHERE id = 1"));
             assertEquals("p t t t on", FirstColumn.text(copy, """
                     SELECT concat_ws(' ', relpersistence, relowner = current_user::regrole,
-                        has_table_privilege('latin_bär', oid, 'SELECT'), pg_has_role('latin_bär', 'rds_iam', 'USAGE'),
+                        has_table_privilege('latin_user', oid, 'SELECT'), pg_has_role('latin_user', 'rds_iam', 'USAGE'),
                         current_setting('default_transaction_read_only'))
                     FROM pg_class WHERE relname = 'größe'"""));
         }

@@ -190,6 +190,8 @@ public final class Endpoint {
                 properties.setProperty(property, get(name));
             }
         });
+        // Without this, the driver sets the application's name only after the login, where the Gateway needs it.
+        properties.setProperty("assumeMinServerVersion", "12");
         properties.setProperty("tcpKeepAlive", "true");
         // A pooler in front of the source may not support named statements.
         properties.setProperty("prepareThreshold", "0");

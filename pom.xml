@@ -542,6 +542,8 @@
             <environmentVariables>
               <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
               <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
+              <!-- The builds that a developer has added must not change the tests. -->
+              <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
             </environmentVariables>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
@@ -563,6 +565,8 @@
             <environmentVariables>
               <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
               <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
+              <!-- The builds that a developer has added must not change the tests. -->
+              <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
             </environmentVariables>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>

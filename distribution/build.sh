@@ -1,8 +1,9 @@
 #!/bin/sh
-# Makes the packages of what Maven has built: build.sh <version> <time> <output directory>. The same input makes the same bytes: names in
-# one order, one time, no owners. Never fails the build for want of a tool.
+# Makes the packages of what Maven has built: build.sh <version> <time> <output directory> [full]. The same input makes
+# the same bytes: names in one order, one time, no owners. A missing tool fails the build only with "full", which adds
+# conda-forge's PostgreSQL.
 set -eu
-version=$1 time=$2 out=$3
+version=$1 time=$2 out=$3 kind=${4:-small}
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
 home=$(dirname -- "$here")
 name=spg99-$version
@@ -17,9 +18,19 @@ for architecture in amd64 arm64v8; do
         echo "packages: without SPG99's own libraries for PostgreSQL on $architecture, as there was no compiler for it"
 done
 
+debian_architecture=all
+if [ "$kind" = full ]; then
+    sh "$here/postgres.sh" "$here/target/postgres"
+    case $(uname -m) in
+        aarch64) debian_architecture=arm64 ;;
+        *) debian_architecture=amd64 ;;
+    esac
+fi
+
 # Nothing is done if the packages are newer than everything in them. The Debian package is made last.
-for made in "$out"/spg99_*.deb; do
+for made in "$out"/spg99_*_"$debian_architecture".deb; do
     [ -f "$made" ] && [ -f "$out/$name.tar.gz" ] && [ ! -d "$out/stage" ] || break
+    [ "$kind" != full ] || [ -z "$(find "$here/target/postgres/build" -prune -newer "$made")" ] || break
     [ -n "$(find "$here/target/dist/lib" "$here/target/dist/tools" "$home/client/target/dist/lib" "$home/docs" "$home/spg99" "$home/pom.xml" \
         "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" "$home/monitoring" -newer "$made" -print)" ] || exit 0
 done
@@ -45,6 +56,10 @@ cp -R "$home/docs" "$stage/$name/docs"
 copy . "$home/spg99" "$here/node.conf"
 copy kubernetes "$here"/kubernetes/*
 copy monitoring "$home"/monitoring/*
+if [ "$kind" = full ]; then
+    mkdir "$stage/$name/postgres"
+    cp -RP "$here/target/postgres/build" "$stage/$name/postgres/conda-forge-17"
+fi
 # What the launcher knows it by: a name that changes with all that the JVM could have recorded.
 digest=$(cd "$stage/$name" && { ls lib client && cat spg99 lib/*-"$version".jar client/*-"$version".jar; } | sha256sum | cut -c 1-16)
 echo "$version $digest" >"$stage/$name/RELEASE"

@@ -35,6 +35,7 @@
 
   <properties>
     <packages.skip>false</packages.skip>
+    <packages.kind>small</packages.kind>
   </properties>
 
   <build>
@@ -90,6 +91,7 @@
                 <argument>${project.version}</argument>
                 <argument>${project.build.outputTimestamp}</argument>
                 <argument>${project.build.directory}/packages</argument>
+                <argument>${packages.kind}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -99,6 +101,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- mvn -Pfull package: the packages also have conda-forge's PostgreSQL with pgvector. It needs micromamba. -->
+      <id>full</id>
+      <properties>
+        <packages.kind>full</packages.kind>
+      </properties>
+    </profile>
     <profile>
       <!-- mvn -Pimage package: a container image as well. It takes a JDK apart and copies from this machine. -->
       <id>image</id>

@@ -18,7 +18,8 @@ ln -s ../lib/spg99/spg99 "$root/usr/bin/spg99"
 
 cp "$here/debian/postinst" "$here/debian/prerm" "$here/debian/postrm" "$control"
 echo /etc/spg99/node.conf >"$control/conffiles"
-sed -e "s/@VERSION@/$debian_version/" -e "s/@SIZE@/$(du -sk "$root" | cut -f 1)/" "$here/debian/control" >"$control/control"
+sed -e "s/@VERSION@/$debian_version/" -e "s/@SIZE@/$(du -sk "$root" | cut -f 1)/" \
+    -e "s/^Architecture: all/Architecture: $debian_architecture/" "$here/debian/control" >"$control/control"
 
 # member <name> <file>
 member() {
@@ -36,4 +37,4 @@ archive "$root" . >"$stage/data.tar"
     member debian-binary "$stage/debian-binary"
     member control.tar.gz "$stage/control.tar.gz"
     member data.tar "$stage/data.tar"
-} >"$out/spg99_${debian_version}_all.deb"
+} >"$out/spg99_${debian_version}_$debian_architecture.deb"

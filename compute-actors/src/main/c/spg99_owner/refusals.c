@@ -227,7 +227,12 @@ check_extension(const char *name)
     {
         errcode(ERRCODE_UNDEFINED_FILE);
         errmsg_internal("extension \"%s\" is not available", name);
-        errhint("%s", EXTENSIONS);
+        if (strcmp(name, "vector") == 0 || begins_with(name, "postgis"))
+            errhint("Run \"spg99 postgres add%s\" on the platform's machines. New databases then have it, and "
+                    "\"spg99 db set TENANT/DB --postgres-build NAME\" moves this one.",
+                    strcmp(name, "vector") == 0 ? "" : " --postgis");
+        else
+            errhint("%s", EXTENSIONS);
         errfinish(__FILE__, __LINE__, __func__);
     }
 }

@@ -55,6 +55,9 @@ final class DatabaseCommands {
                                 "TENANT/DB",
                                 "Change the settings of a database. Clients stay connected.",
                                 DatabaseCommands::set)))
+                        .option(
+                                "--postgres-build NAME",
+                                "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",
@@ -243,10 +246,14 @@ final class DatabaseCommands {
 
     private static void set(Call call) {
         Json settings = settings(call);
+        if (call.has("--postgres-build")) {
+            RestoreCommands.moveToBuild(call, settings);
+            return;
+        }
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
                     + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires,"
-                    + " --allowed-addresses");
+                    + " --allowed-addresses, --postgres-build");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {

@@ -11,6 +11,7 @@ final class Help {
             List.of("node", "Run one node of a cluster on this machine."),
             List.of("join", "Join this machine to a cluster, before 'node' first runs."),
             List.of("config", "Check the settings file of a node: 'config check FILE'."),
+            List.of("postgres", "Add a PostgreSQL build, such as one with pgvector: 'postgres add|list'."),
             List.of("doctor", "Check this machine, its peers and the bucket, and say what to change."),
             List.of("backup", "Save the keys that are needed beside the bucket: 'backup keys FILE'."),
             List.of("recover", "Rebuild a platform from its bucket and keys, or check that it works."),

@@ -97,6 +97,22 @@ final class RestoreCommands {
         replace(call, database, Kind.RESET, at -> "to %s as of %s".formatted(parent, moment.resolved(at)), body);
     }
 
+    /** {@code db set --postgres-build}. A move replaces the timeline as a restore does, but keeps every commit. */
+    static void moveToBuild(Call call, Json otherSettings) {
+        if (!otherSettings.fields().isEmpty()) {
+            throw Failure.wrongCall("--postgres-build cannot be combined with other settings");
+        }
+        DatabaseName name = call.database();
+        String build = call.value("--postgres-build").orElseThrow();
+        Json before = read(call);
+        Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
+        if (after.get("restoring").isTrue()) {
+            after = await(call, before, after);
+        }
+        call.caller().say("%s runs on the PostgreSQL build %s.".formatted(name, build));
+        DatabaseSummary.print(call.output(), after);
+    }
+
     private static Json read(Call call) {
         Json database = call.api().get(call.database().path());
         HistoryRetention.requireKnown(call, database);

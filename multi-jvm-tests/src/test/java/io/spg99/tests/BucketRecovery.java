@@ -12,12 +12,17 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** Runs {@code spg99 backup keys} and {@code spg99 recover} on a {@code dev} platform, whose keys go beside it. */
-record BucketRecovery(Path data) {
+record BucketRecovery(Path data, Map<String, String> environment) {
+
+    BucketRecovery(Path data) {
+        this(data, Map.of());
+    }
 
     private Path keys() {
         return data.resolveSibling("platform.keys");
@@ -32,7 +37,7 @@ record BucketRecovery(Path data) {
         words.addAll(List.of(
                 "--data", data.toString(), "--passphrase-file", passphrase().toString()));
         words.addAll(List.of(options));
-        return JavaProcess.start(List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
+        return JavaProcess.start(List.of(), environment, List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
     }
 
     void backUpKeys() throws IOException, InterruptedException {

@@ -218,7 +218,7 @@ class LauncherTest {
             assertRunBy(25, run(command.split(" ", -1)));
             assertTrue(calls().getLast().endsWith(withTools + command), calls().getLast());
         }
-        for (String command : List.of("dev", "node", "join", "config", "doctor")) {
+        for (String command : List.of("dev", "node", "join", "config", "postgres", "doctor")) {
             assertRunBy(25, run(command));
             assertFalse(calls().getLast().contains(" -cp "), calls().getLast());
         }

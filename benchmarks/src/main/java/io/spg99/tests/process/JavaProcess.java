@@ -26,7 +26,7 @@ public final class JavaProcess {
      * @param wrapper     program, with its arguments, that becomes the JVM
      * @param environment beside this JVM's
      */
-    static Process start(
+    public static Process start(
             List<String> wrapper, Map<String, String> environment, List<String> options, List<String> arguments)
             throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command(wrapper, ClassArchive.jars(), options, arguments));

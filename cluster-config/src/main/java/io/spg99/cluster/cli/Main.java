@@ -24,6 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
             NodeCommand.class,
             JoinCommand.class,
             ConfigCommand.class,
+            PostgresCommand.class,
             DoctorCommand.class,
             BackupCommand.class,
             RecoverCommand.class

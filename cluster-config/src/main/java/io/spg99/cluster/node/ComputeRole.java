@@ -153,6 +153,8 @@ final class ComputeRole {
                         owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
                 new ImageTimelines(
                         storage.images(),
+                        storage.builds(),
+                        moves.states(),
                         storage.objects(),
                         new TimelineDeletion(
                                 systemTimeline,

@@ -12,9 +12,11 @@ import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageSource;
+import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -58,6 +60,20 @@ public final class Computes {
         } catch (IOException | InvalidPathException e) {
             throw unusable(e);
         }
+    }
+
+    /**
+     * Returns all builds of this machine.
+     *
+     * @param directory for the platform's own copies of the programs
+     */
+    public static PostgresBuilds builds(Config config, Unpacked own, Path directory, OsUser user) throws IOException {
+        return new PostgresBuilds(
+                postgres(config, own, directory, user),
+                own::get,
+                BuildDirectories.ofThisProcess(),
+                directory.resolve("added"),
+                user);
     }
 
     private static UserError unusable(Exception cause) {

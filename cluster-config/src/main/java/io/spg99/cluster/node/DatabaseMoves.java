@@ -34,7 +34,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     private record Started(ShardedDatabases databases, ActorRef<Evacuation.Message> evacuation) {}
 
     private final ActorSystem<?> system;
-    private final NodeStates states = new NodeStates();
+    private final NodeStates states;
     private final Placement placement;
     private final ActorRef<GenerationHost.Request> host;
 
@@ -49,6 +49,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
                         ? ComputeGeneration.createUrgent(spec, compute, owner)
                         : ComputeGeneration.create(spec, compute, owner);
         this.system = node.system();
+        this.states = new NodeStates(node.resources().storage().builds()::names);
         this.placement = new Placement(here, states);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");

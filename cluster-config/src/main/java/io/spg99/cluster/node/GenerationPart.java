@@ -13,6 +13,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,9 +55,10 @@ final class GenerationPart implements PartNode.Part {
         Path postgres = settings.directory();
         OsUser user = OsUser.forPostgres();
         Path programs = postgres.resolve("binaries");
-        PostgresBinaries binaries = Computes.postgres(config, () -> PostgresBinaries.unpack(programs), programs, user);
+        PostgresBuilds builds = Computes.builds(config, () -> PostgresBinaries.unpack(programs), programs, user);
+        resources.add(builds);
         ObjectStore objects = ObjectStorage.open(config, settings.objects());
-        BaseImages images = new BaseImages(binaries, user, objects, postgres.resolve("images"));
+        BaseImages images = new BaseImages(builds, user, objects, postgres.resolve("images"));
         resources.add(images);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
@@ -68,7 +70,7 @@ final class GenerationPart implements PartNode.Part {
         MeterRegistry meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         compute = Computes.open(
                 config,
-                binaries,
+                builds.standard(),
                 user,
                 objects,
                 pages.source(objects, meters),

@@ -127,7 +127,8 @@ final class HealthChecks {
                 objectStorage(limits),
                 settings.has(Role.SAFEKEEPER) ? settings.safekeepers() : List.of(),
                 safekeepers::failing,
-                drain::databases);
+                drain::databases,
+                node.resources()::builds);
     }
 
     private Certificates certificates() {

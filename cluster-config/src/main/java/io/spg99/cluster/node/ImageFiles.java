@@ -2,9 +2,11 @@ package io.spg99.cluster.node;
 
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** The computes' base images, for redo workers. */
 public final class ImageFiles implements BaseFiles {
@@ -29,5 +31,15 @@ public final class ImageFiles implements BaseFiles {
     @Override
     public Path files(String image) throws IOException {
         return images.files(image);
+    }
+
+    @Override
+    public Optional<PostgresBinaries> programs(String image) throws IOException {
+        return images.programs(image);
+    }
+
+    @Override
+    public String copyFor(String image, String build) throws IOException {
+        return images.copyFor(image, build);
     }
 }

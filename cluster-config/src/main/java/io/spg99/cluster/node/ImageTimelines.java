@@ -2,15 +2,19 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.image.ImageKeys;
+import io.spg99.lifecycle.database.NodeStates;
 import io.spg99.lifecycle.database.TimelineStore;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -20,6 +24,8 @@ import org.apache.pekko.Done;
 final class ImageTimelines implements TimelineStore {
 
     private final BaseImages images;
+    private final PostgresBuilds builds;
+    private final NodeStates nodes;
     private final ObjectStore objects;
     private final TimelineDeletion deletion;
     private final Function<TimelineId, CompletionStage<?>> forget;
@@ -28,11 +34,15 @@ final class ImageTimelines implements TimelineStore {
     /** @param forget makes the Pageserver write nothing more for a timeline */
     ImageTimelines(
             BaseImages images,
+            PostgresBuilds builds,
+            NodeStates nodes,
             ObjectStore objects,
             TimelineDeletion deletion,
             Function<TimelineId, CompletionStage<?>> forget,
             Executor blocking) {
         this.images = images;
+        this.builds = builds;
+        this.nodes = nodes;
         this.objects = objects;
         this.deletion = deletion;
         this.forget = forget;
@@ -41,7 +51,23 @@ final class ImageTimelines implements TimelineStore {
 
     @Override
     public CompletionStage<Base> make(TimelineId timeline) {
-        return Blocking.run(blocking, () -> new Base(images.ensure(), images.newBase(timeline)));
+        return Blocking.run(blocking, () -> {
+            String image = images.ensureForNewDatabases();
+            return new Base(image, images.newBase(image, timeline));
+        });
+    }
+
+    @Override
+    public String buildOf(Base base) {
+        return ImageKeys.buildOf(base.image()).orElse(builds.standardName());
+    }
+
+    @Override
+    public CompletionStage<Set<String>> builds() {
+        return Blocking.run(blocking, () -> {
+            builds.refresh();
+            return nodes.builds();
+        });
     }
 
     @Override

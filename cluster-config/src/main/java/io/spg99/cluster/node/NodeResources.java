@@ -13,6 +13,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -50,12 +52,18 @@ final class NodeResources implements AutoCloseable {
      * @param compute present if the node has the compute role
      */
     record Storage(
-            PostgresBinaries binaries,
+            PostgresBuilds builds,
             OsUser user,
             ObjectStore objects,
             BaseImages images,
             PageServices pageServices,
-            Optional<ComputeNode> compute) {}
+            Optional<ComputeNode> compute) {
+
+        /** The standard build. */
+        PostgresBinaries binaries() {
+            return builds.standard();
+        }
+    }
 
     private final PrometheusMeterRegistry meters = new NodeMeters();
     private final ExecutorService blocking = blockingThreads();
@@ -100,25 +108,27 @@ final class NodeResources implements AutoCloseable {
             PageServices pages,
             Optional<TlsIdentity> compute)
             throws IOException {
-        PostgresBinaries binaries =
-                Computes.postgres(config, unpacked::join, settings.postgres().resolve("binaries"), user);
+        PostgresBuilds builds =
+                Computes.builds(config, unpacked::join, settings.postgres().resolve("binaries"), user);
+        resources.add(builds);
+        builds.watch();
         ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
         requireCurrentRecovery(settings, objects);
         BaseImages images =
-                new BaseImages(binaries, user, objects, settings.postgres().resolve("images"));
+                new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
         if (compute.isEmpty()) {
-            return new Storage(binaries, user, objects, images, pages, Optional.empty());
+            return new Storage(builds, user, objects, images, pages, Optional.empty());
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
         CompletableFuture<String> image = CompletableFuture.supplyAsync(() -> ensureImage(images), blocking);
         CommitLatency.measure(Computes.runDirectory(settings.postgres()), user, meters);
         ComputeNode node = Computes.open(
                 config,
-                binaries,
+                builds.standard(),
                 user,
                 objects,
                 pages.source(objects, meters),
@@ -130,7 +140,7 @@ final class NodeResources implements AutoCloseable {
                 meters,
                 resources);
         image.thenAccept(node::warmUp);
-        return new Storage(binaries, user, objects, images, pages, Optional.of(node));
+        return new Storage(builds, user, objects, images, pages, Optional.of(node));
     }
 
     /** A node may start while object storage is away. The system database repeats this check before it starts. */
@@ -166,6 +176,13 @@ final class NodeResources implements AutoCloseable {
      */
     Storage storage() {
         return storage.join();
+    }
+
+    /** Returns empty while the storage is not open, and on a node that has none. Does not block. */
+    Optional<PostgresBuilds> builds() {
+        return storage.state() == Future.State.SUCCESS
+                ? Optional.of(storage.resultNow().builds())
+                : Optional.empty();
     }
 
     PrometheusMeterRegistry meters() {

@@ -21,6 +21,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -110,6 +111,11 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
     @Override
     public PostgresBinaries postgres(Path directory, OsUser user) throws IOException {
         return Computes.postgres(settings, () -> PostgresBinaries.unpack(directory), directory, user);
+    }
+
+    @Override
+    public PostgresBuilds builds(Path directory, OsUser user) throws IOException {
+        return Computes.builds(settings, () -> PostgresBinaries.unpack(directory), directory, user);
     }
 
     @Override

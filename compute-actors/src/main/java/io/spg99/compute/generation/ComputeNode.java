@@ -81,8 +81,8 @@ public class ComputeNode implements AutoCloseable {
         }
         Path libraries = binaries.home().resolveSibling("native");
         Optional<Path> guard = NativeLibrary.install("spg99_guard", libraries);
-        DatabaseCtype.installLibrary(binaries);
-        Optional<String> statistics = OwnerExtensions.allow(binaries, settings.extensions());
+        ServerPrograms programs = new ServerPrograms(binaries, images, settings.extensions());
+        Optional<String> statistics = programs.statistics();
         // This library loads pg_stat_statements itself, so it must come first.
         Optional<Path> statisticsLimit =
                 statistics.isPresent() ? NativeLibrary.install("spg99_statistics", libraries) : Optional.empty();
@@ -104,9 +104,9 @@ public class ComputeNode implements AutoCloseable {
         this.tlsFiles = new TlsFiles(tls, runDirectory.tls(), user);
         ServerConfiguration configuration = new ServerConfiguration(settings, user, preloaded, memory, tlsFiles);
 
-        this.logs = new ServerLogs(runDirectory, binaries, clock);
+        this.logs = new ServerLogs(runDirectory, programs.directories(), clock);
         this.launcher = new PostgresLauncher(
-                binaries, user, images, runDirectory, logs, settings, limits, memory, guard.isPresent(), tlsFiles);
+                programs, user, images, runDirectory, logs, settings, limits, memory, guard.isPresent(), tlsFiles);
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);

@@ -21,6 +21,15 @@ public interface PeerNodes {
         return true;
     }
 
+    default boolean hasBuildHere(String build) {
+        return true;
+    }
+
+    /** Whether the node is known to have this PostgreSQL build. */
+    default boolean hasBuild(Address node, String build) {
+        return true;
+    }
+
     default Optional<String> name(Address node) {
         return Optional.empty();
     }

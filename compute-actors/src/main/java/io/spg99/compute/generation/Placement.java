@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.image.ImageKeys;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -29,7 +30,8 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  * <p>Candidates go to a node that is not the writer's, if there is one, and of those to the one with the fewest generations of this
  * node's actors. Where a candidate of the same writer has been before, which came to nothing, the next one goes last. For any thread.
  *
- * <p>A node that takes no generations, for example because it is drained, is used only if no other node does.
+ * <p>Only nodes that have the timeline's PostgreSQL build are used. One that takes no generations, for example because
+ * it is drained, is used only if no other node does.
  */
 public final class Placement
         implements BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>>, Relocation {
@@ -153,7 +155,7 @@ public final class Placement
     }
 
     private Place choose(GenerationSpec spec) {
-        List<Place> usable = usable();
+        List<Place> usable = usable(spec);
         if (spec.writer().isEmpty()) {
             if (!usable.contains(Place.HERE)) {
                 return usable.get(
@@ -173,8 +175,18 @@ public final class Placement
         return best;
     }
 
-    private List<Place> usable() {
-        List<Place> all = places;
+    /** If no node has the build, the start fails on this one, with an error that names the build. */
+    private List<Place> withBuild(String build) {
+        List<Place> found = places.stream()
+                .filter(place -> place.host()
+                        .map(host -> peers.hasBuild(host.path().address(), build))
+                        .orElseGet(() -> peers.hasBuildHere(build)))
+                .toList();
+        return found.isEmpty() ? List.of(Place.HERE) : found;
+    }
+
+    private List<Place> usable(GenerationSpec spec) {
+        List<Place> all = ImageKeys.buildOf(spec.image()).map(this::withBuild).orElse(places);
         List<Place> open = all.stream()
                 .filter(place -> place.host()
                         .map(host -> peers.takesGenerations(host.path().address()))

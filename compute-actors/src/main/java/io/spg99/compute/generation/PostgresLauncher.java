@@ -30,7 +30,7 @@ final class PostgresLauncher {
     /** PostgreSQL's startup process logs this as soon as it runs. */
     private static final String RECOVERING = "entering standby mode";
 
-    private final PostgresBinaries binaries;
+    private final ServerPrograms programs;
     private final OsUser user;
     private final StartFiles images;
     private final RunDirectory run;
@@ -42,7 +42,7 @@ final class PostgresLauncher {
     private final TlsFiles tls;
 
     PostgresLauncher(
-            PostgresBinaries binaries,
+            ServerPrograms programs,
             OsUser user,
             StartFiles images,
             RunDirectory run,
@@ -52,7 +52,7 @@ final class PostgresLauncher {
             MemoryLimit memory,
             boolean guarded,
             TlsFiles tls) {
-        this.binaries = binaries;
+        this.programs = programs;
         this.user = user;
         this.images = images;
         this.run = run;
@@ -69,6 +69,11 @@ final class PostgresLauncher {
         return guarded;
     }
 
+    /** Returns the build that runs the timelines of this base image. May block. */
+    PostgresBinaries programs(String image) throws IOException {
+        return programs.of(image);
+    }
+
     /** Where the generation's server accepts connections. */
     WriterAddress address(GenerationSpec spec, int port) throws IOException {
         Path pgdata = run.pgdata(spec);
@@ -79,7 +84,7 @@ final class PostgresLauncher {
     /** Starts a server whose files and WAL are complete. It recovers and is promoted. Blocks. */
     PostgresProcess launch(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         if (guarded) {
-            PostgresProcess server = launchHeld(run.pgdata(spec), logs.sink(spec));
+            PostgresProcess server = launchHeld(spec.image(), run.pgdata(spec), logs.sink(spec));
             proceed(server, spec, port);
             recover(server, recovery);
             return server;
@@ -101,14 +106,14 @@ final class PostgresLauncher {
     PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
             throws IOException {
         Path pgdata = run.pgdata(spec);
-        return tls.start(
-                new PostgresProcess.Launch(binaries, user, pgdata, environment(pgdata), parameters, false, log));
+        return tls.start(new PostgresProcess.Launch(
+                programs(spec.image()), user, pgdata, environment(pgdata), parameters, false, log));
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
-    PostgresProcess launchHeld(Path directory, Consumer<String> log) throws IOException {
-        return tls.start(
-                new PostgresProcess.Launch(binaries, user, directory, environment(directory), Map.of(), true, log));
+    PostgresProcess launchHeld(String image, Path directory, Consumer<String> log) throws IOException {
+        return tls.start(new PostgresProcess.Launch(
+                programs(image), user, directory, environment(directory), Map.of(), true, log));
     }
 
     /** Lets a held server listen and start its first processes, in the generation's directory. */

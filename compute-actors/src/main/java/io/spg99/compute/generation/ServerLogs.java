@@ -2,7 +2,6 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
-import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Routes the log lines of a node's PostgreSQL servers: to the node's log, to the tenant's log, and to the generation
@@ -28,16 +28,21 @@ final class ServerLogs {
     }
 
     private final RunDirectory run;
-    private final PostgresBinaries binaries;
+
+    /** The directories that a tenant's log does not show. */
+    private final List<String> hidden;
+
     private final Clock clock;
 
     // Both maps are keyed by PGDATA.
     private final Map<Path, Listener> listeners = new ConcurrentHashMap<>();
     private final Map<Path, TenantLog> tenantLogs = new ConcurrentHashMap<>();
 
-    ServerLogs(RunDirectory run, PostgresBinaries binaries, Clock clock) {
+    ServerLogs(RunDirectory run, List<Path> programs, Clock clock) {
         this.run = run;
-        this.binaries = binaries;
+        this.hidden = Stream.concat(Stream.of(run.root()), programs.stream())
+                .map(Path::toString)
+                .toList();
         this.clock = clock;
     }
 
@@ -46,10 +51,7 @@ final class ServerLogs {
         Consumer<String> nodeLog = PostgresLog.sink(
                 Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
         Path pgdata = run.pgdata(spec);
-        TenantLog tenantLog = tenantLogs.computeIfAbsent(
-                pgdata,
-                directory -> new TenantLog(
-                        clock, List.of(run.root().toString(), binaries.home().toString())));
+        TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
         return line -> {
             if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
                 listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import java.io.IOException;
@@ -66,6 +67,7 @@ final class ServerProvisioner implements AutoCloseable {
 
     /** Creates the directory, with the control file of the timeline's newest snapshot. Blocks. */
     Directory provision(GenerationSpec spec, Ports ports) throws IOException {
+        PostgresBinaries programs = launcher.programs(spec.image());
         Prefetch<StartFiles.Chosen> choice = Prefetch.start(
                 blocking,
                 () -> images.choose(
@@ -80,8 +82,9 @@ final class ServerProvisioner implements AutoCloseable {
         // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
         boolean held = launcher.guarded() && !spec.prepareOnly();
         // The spare server has allocated its shared memory already, so it fits one profile only.
-        Optional<PostgresProcess> server =
-                held && spec.profile().equals(spareProfile) ? spares.take(spec.image(), pgdata) : Optional.empty();
+        Optional<PostgresProcess> server = held && spec.profile().equals(spareProfile)
+                ? spares.take(spec.image(), programs, pgdata)
+                : Optional.empty();
         if (server.isEmpty()) {
             images.layOut(spec.image(), pgdata);
             configuration.write(pgdata, spec.profile());
@@ -97,7 +100,7 @@ final class ServerProvisioner implements AutoCloseable {
             files.begin(pgdata);
             AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
             if (held && server.isEmpty()) {
-                server = Optional.of(launcher.launchHeld(pgdata, logs.sink(spec)));
+                server = Optional.of(launcher.launchHeld(spec.image(), pgdata, logs.sink(spec)));
                 launcher.proceed(server.get(), spec, port);
             }
             return new Directory(server, port, files);
@@ -110,7 +113,7 @@ final class ServerProvisioner implements AutoCloseable {
     private PostgresProcess launchSpare(String image, Path directory) throws IOException {
         images.layOut(image, directory);
         configuration.write(directory, spareProfile);
-        return launcher.launchHeld(directory, PostgresLog.sink(Map.of()));
+        return launcher.launchHeld(image, directory, PostgresLog.sink(Map.of()));
     }
 
     /** Ends the spare server. Blocks. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -70,17 +71,20 @@ final class SpareServers implements AutoCloseable {
     }
 
     /**
-     * Takes the waiting server, if it is one for this image, and renames its directory to {@code pgdata}. Does not wait.
+     * Takes the waiting server, if it has this image and these programs, and renames its directory to {@code pgdata}.
+     * Does not wait.
      *
      * @throws IOException if the directory could not be renamed
      */
-    Optional<PostgresProcess> take(String image, Path pgdata) throws IOException {
+    Optional<PostgresProcess> take(String image, PostgresBinaries programs, Path pgdata) throws IOException {
         Spare spare = waiting.getAndSet(null);
         refill(image, REFILL_DELAY);
         if (spare == null) {
             return Optional.empty();
         }
-        if (!spare.image().equals(image) || !spare.server().isAlive()) {
+        if (!spare.image().equals(image)
+                || !spare.server().binaries().equals(programs)
+                || !spare.server().isAlive()) {
             executor.execute(() -> remove(spare));
             return Optional.empty();
         }

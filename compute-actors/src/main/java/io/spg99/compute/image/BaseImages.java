@@ -9,6 +9,7 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
@@ -91,6 +92,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     private static final Duration COPY_DEADLINE = Duration.ofMinutes(1);
 
     private final PostgresBinaries binaries;
+    private final Optional<PostgresBuilds> builds;
     private final OsUser user;
     private final ObjectStore objects;
     private final StoredImages stored;
@@ -114,7 +116,22 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** @param localCache best on the same file system as the generations' directories: spares are renamed there */
     public BaseImages(PostgresBinaries binaries, OsUser user, ObjectStore objects, Path localCache) {
+        this(binaries, Optional.empty(), user, objects, localCache);
+    }
+
+    /** For a node with several builds. */
+    public BaseImages(PostgresBuilds builds, OsUser user, ObjectStore objects, Path localCache) {
+        this(builds.standard(), Optional.of(builds), user, objects, localCache);
+    }
+
+    private BaseImages(
+            PostgresBinaries binaries,
+            Optional<PostgresBuilds> builds,
+            OsUser user,
+            ObjectStore objects,
+            Path localCache) {
         this.binaries = binaries;
+        this.builds = builds;
         this.user = user;
         this.objects = objects;
         this.stored = new StoredImages(objects);
@@ -122,8 +139,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     }
 
     /**
-     * Makes sure that the image of this program's PostgreSQL version exists and is in the local cache. Blocks; the very
-     * first call runs initdb (about a second).
+     * Makes sure that the image of the standard build exists and is in the local cache. Blocks; the very first call
+     * runs initdb (about a second).
      *
      * @return its key
      */
@@ -133,20 +150,68 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return key;
     }
 
-    /** Key of the image that new timelines begin with. */
+    /** Like {@link #ensure}, for the build that the tenants' new databases get. */
+    public String ensureForNewDatabases() throws IOException {
+        Optional<String> added = builds.flatMap(PostgresBuilds::forNewDatabases);
+        if (added.isEmpty()) {
+            return ensure();
+        }
+        PostgresBinaries programs = builds.orElseThrow().named(added.get());
+        String key = ImageKeys.createdBy(key(programs), added.get());
+        if (!loaded.containsKey(key)) {
+            loadFirst(key, Optional.of(programs));
+        }
+        return key;
+    }
+
+    /** Stores a copy of an image for the timelines that move to this build, and returns its key. Blocks. */
+    public String copyFor(String image, String build) throws IOException {
+        String key = ImageKeys.movedTo(image, build);
+        // This fails if the node lacks the build, before anything is stored.
+        programs(key);
+        if (!stored.exists(key)) {
+            Path aside = user.createPrivateDirectory(
+                    FileTree.makeOpen(cache).resolve(".new-" + Long.toHexString(random.nextLong())));
+            try {
+                publish(key, stored.fetch(image, aside));
+            } finally {
+                FileTree.delete(aside);
+            }
+        }
+        // Loading it also stores its second copy.
+        load(key);
+        return key;
+    }
+
+    @Override
+    public Optional<PostgresBuilds> builds() {
+        return builds;
+    }
+
+    /** The key of the standard build's image. */
     public String key() {
+        return key(binaries);
+    }
+
+    private static String key(PostgresBinaries binaries) {
         String build = binaries.isInstalled() ? "-" + binaries.build() : "";
         return "pg" + binaries.version() + build + "-builtin-C.UTF-8-" + RECIPE;
     }
 
-    /** A new timeline's beginning on {@link #key}, with a system identifier of its own. Blocks only before {@link #ensure}. */
+    /** Returns the beginning of a new timeline on {@link #key}. Blocks only before {@link #ensure}. */
     public TimelineBase newBase(TimelineId timeline) throws IOException {
-        return base(key(), timeline, random.nextLong(1, Long.MAX_VALUE));
+        return newBase(key(), timeline);
     }
 
-    /** Returns the keys of all images in object storage, with {@link #key} first if it is there. Blocks. */
+    /** Returns the beginning of a new timeline on this image, with a system identifier of its own. */
+    public TimelineBase newBase(String image, TimelineId timeline) throws IOException {
+        return base(image, timeline, random.nextLong(1, Long.MAX_VALUE));
+    }
+
+    /** Returns the keys of the images that timelines were created on, with {@link #key} first if it is there. Blocks. */
     public List<String> keys() throws IOException {
         return stored.keys().stream()
+                .filter(image -> !ImageKeys.isCopy(image))
                 .sorted(Comparator.comparing(other -> !other.equals(key())))
                 .toList();
     }
@@ -335,16 +400,17 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     private Cached load(String key) throws IOException {
         Cached cached = loaded.get(key);
-        return cached != null ? cached : loadFirst(key);
+        return cached != null ? cached : loadFirst(key, Optional.of(binaries).filter(standard -> key.equals(key())));
     }
 
-    private synchronized Cached loadFirst(String key) throws IOException {
+    /** @param maker creates the image if object storage lacks it */
+    private synchronized Cached loadFirst(String key, Optional<PostgresBinaries> maker) throws IOException {
         Cached cached = loaded.get(key);
         if (cached == null) {
             Path directory = cache.resolve(key);
             if (!isOfThisBoot(directory)) {
                 FileTree.delete(directory);
-                obtain(key, directory);
+                obtain(key, maker, directory);
             }
             removeSpares(directory);
             ImageInfo info = ImageInfo.fromJson(Files.readAllBytes(directory.resolve("image.json")));
@@ -361,13 +427,13 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return cached;
     }
 
-    /** Brings an image from object storage to the local cache; makes it if there is none and it is ours to make. */
-    private void obtain(String key, Path directory) throws IOException {
+    /** Brings an image from object storage to the local cache. */
+    private void obtain(String key, Optional<PostgresBinaries> maker, Path directory) throws IOException {
         FileTree.makeOpen(cache);
         Path aside = user.createPrivateDirectory(cache.resolve(".new-" + Long.toHexString(random.nextLong())));
         try {
-            if (key.equals(key()) && !stored.exists(key)) {
-                make(key, aside);
+            if (maker.isPresent() && !stored.exists(key)) {
+                make(key, maker.get(), aside);
             }
             Path fetched = user.createPrivateDirectory(aside.resolve("fetched"));
             ImageInfo info;
@@ -395,7 +461,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return Files.readString(Path.of("/proc/sys/kernel/random/boot_id"));
     }
 
-    private void make(String key, Path aside) throws IOException {
+    private void make(String key, PostgresBinaries maker, Path aside) throws IOException {
         String name = key + "-" + ImageBuilder.fingerprint() + ".tar.zst";
         Optional<Path> prepared = Prepared.directory("images").map(images -> images.resolve(name));
         if (prepared.isPresent() && isSound(prepared.get())) {
@@ -405,7 +471,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         LOG.info("creating the base image: key={}", key);
         Path pgdata = aside.resolve("initdb");
         Path archive = aside.resolve("image.tar.zst");
-        ImageInfo info = new ImageBuilder(binaries, user).build(key, pgdata);
+        ImageInfo info = new ImageBuilder(maker, user).build(key, pgdata);
         ImageArchive.pack(info, pgdata, archive);
         publish(key, archive);
         if (prepared.isPresent()) {

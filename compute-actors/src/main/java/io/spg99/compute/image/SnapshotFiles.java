@@ -5,6 +5,7 @@ import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.DataDirectory;
@@ -45,6 +46,11 @@ public final class SnapshotFiles implements StartFiles {
         this.caches = caches;
         this.pages = pages;
         this.user = user;
+    }
+
+    @Override
+    public Optional<PostgresBuilds> builds() {
+        return images.builds();
     }
 
     @Override

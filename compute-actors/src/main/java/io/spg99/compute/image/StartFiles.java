@@ -1,6 +1,9 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
@@ -110,4 +113,23 @@ public interface StartFiles {
      * program: removes it, and what belongs to it elsewhere. Blocks.
      */
     void remove(Path directory) throws IOException;
+
+    /** The node's PostgreSQL builds; empty if it has only the standard one. */
+    default Optional<PostgresBuilds> builds() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the programs for a timeline on this image, or empty if it runs on the node's standard build.
+     *
+     * @throws MissingBuildException if the node lacks the build that the image's key records
+     */
+    default Optional<PostgresBinaries> programs(String image) throws IOException {
+        Optional<String> build = ImageKeys.buildOf(image);
+        if (build.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(builds().orElseThrow(() -> new MissingBuildException(build.get()))
+                .named(build.get()));
+    }
 }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -32,6 +33,16 @@ class PlacementTest {
         @Override
         public boolean takesGenerationsHere() {
             return openHere.get();
+        }
+
+        @Override
+        public boolean hasBuildHere(String build) {
+            return build.equals("here");
+        }
+
+        @Override
+        public boolean hasBuild(Address node, String build) {
+            return build.equals("there");
         }
     });
 
@@ -199,5 +210,39 @@ class PlacementTest {
         openHere.set(false);
         start("db", 2);
         expectHere(2);
+    }
+
+    @Test
+    void givenTimelinesThatRecordABuild_whenTheyBegin_thenOnlyNodesWithThatBuildAreUsed() {
+        nodes(1);
+
+        beginOn("image-of-there", 2, OptionalInt.empty(), 0);
+        expectAt(others.getFirst(), 2);
+        beginOn("image-of-there", 3, OptionalInt.of(2), 0);
+        expectAt(others.getFirst(), 3);
+        beginOn("image-of-there-on-here", 4, OptionalInt.empty(), 2);
+        expectHere(4);
+        openHere.set(false);
+        beginOn("image-of-there-on-here", 5, OptionalInt.of(4), 0);
+        expectHere(5);
+        beginOn("image-of-nowhere", 6, OptionalInt.empty(), 2);
+        expectHere(6);
+    }
+
+    private void beginOn(String image, int generation, OptionalInt writer, int failures) {
+        GenerationSpec any = GenerationMessagesTest.spec("db", generation, writer, failures);
+        GenerationSpec spec = new GenerationSpec(
+                "db",
+                "app",
+                "tnt_1",
+                image,
+                any.base(),
+                generation,
+                0,
+                any.profile(),
+                writer,
+                failures,
+                Optional.empty());
+        kit.spawn(placement.apply(spec, owner.getRef()));
     }
 }

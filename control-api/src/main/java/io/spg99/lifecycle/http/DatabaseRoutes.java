@@ -48,7 +48,8 @@ final class DatabaseRoutes {
             AddressesField.NAME,
             RetentionFields.HISTORY,
             RetentionFields.EXPIRY);
-    private static final List<String> CHANGE = Stream.of(List.of("size"), TUNABLE, List.of(FromField.NAME))
+    private static final List<String> CHANGE = Stream.of(
+                    List.of("size"), TUNABLE, List.of(FromField.NAME, BuildField.NAME))
             .flatMap(List::stream)
             .toList();
     private static final List<String> CREATE = Stream.of(
@@ -78,6 +79,7 @@ final class DatabaseRoutes {
     private final ApiSettings settings;
     private final DatabaseAnswers answers;
     private final Sources sources;
+    private final BuildField builds;
     private final CredentialRoutes credentials;
     private final KeyedSerializer changes = new KeyedSerializer();
 
@@ -88,6 +90,7 @@ final class DatabaseRoutes {
         this.settings = settings;
         this.answers = new DatabaseAnswers(catalog);
         this.sources = new Sources(services);
+        this.builds = new BuildField(services);
         this.credentials = new CredentialRoutes(services, settings);
     }
 
@@ -130,6 +133,12 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> create(ApiRequest request, String name, boolean start) {
         requireNotReserved(name);
+        if (request.body().has(BuildField.NAME)) {
+            throw ApiError.badField(
+                    BuildField.NAME,
+                    "a new database gets the build that was added last: create it without \"" + BuildField.NAME
+                            + "\", and then move it");
+        }
         Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
         Optional<String> importSource = ImportField.read(request.body());
@@ -346,7 +355,9 @@ final class DatabaseRoutes {
                         view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
                             SettingsTag.check(request, view, allowed);
                             before.set(allowed);
-                            return changeSettings(request, view)
+                            return BuildField.wanted(request, view, CHANGE)
+                                    .map(build -> builds.move(found.row(), build))
+                                    .orElseGet(() -> changeSettings(request, view))
                                     .thenCompose(reply -> wanted.isPresent()
                                                     && (reply instanceof DatabaseReply.Accepted
                                                             || reply instanceof DatabaseReply.Described)

@@ -46,7 +46,8 @@ public interface Health {
         OBJECT_STORAGE,
         DISK,
         CERTIFICATE,
-        DAMAGE;
+        DAMAGE,
+        POSTGRES_BUILD;
 
         @JsonValue
         public String word() {

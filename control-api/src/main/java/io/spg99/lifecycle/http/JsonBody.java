@@ -83,7 +83,7 @@ final class JsonBody {
         return Optional.ofNullable(object.get(field)).filter(node -> !node.isNull());
     }
 
-    private Optional<String> text(String field) {
+    Optional<String> text(String field) {
         return node(field).map(node -> {
             if (!node.isTextual()) {
                 throw ApiError.badField(field, "field \"" + field + "\" must be a string");

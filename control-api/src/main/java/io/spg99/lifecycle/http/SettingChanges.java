@@ -64,7 +64,11 @@ record SettingChanges(List<Change> changes) {
                                 "history_retention",
                                 before.history().historyRetention(),
                                 after.history().historyRetention()),
-                        new Change("expires_at", expiry(before), expiry(after)))
+                        new Change("expires_at", expiry(before), expiry(after)),
+                        new Change(
+                                BuildField.NAME,
+                                before.history().postgresBuild().orElse(""),
+                                after.history().postgresBuild().orElse("")))
                 .filter(change -> !change.from().equals(change.to()))
                 .toList());
     }

@@ -160,8 +160,8 @@ public final class Evacuation {
             case Timer timer -> onTimer(timer);
         }
         if (!(message instanceof Answered)) {
-            exchange.tell(new NodeStateExchange.Told(
-                    new NodeState(name, host, mode == Intake.OPEN, shards.size(), offered(), hosted)));
+            exchange.tell(new NodeStateExchange.Told(new NodeState(
+                    name, host, mode == Intake.OPEN, shards.size(), offered(), hosted, states.ownBuilds())));
         }
         return Behaviors.same();
     }

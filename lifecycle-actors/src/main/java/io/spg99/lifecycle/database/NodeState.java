@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.lifecycle.LifecycleMessage;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -15,6 +16,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param shards  how many shards of Database actors it has
  * @param offered the shards that may be moved away now
  * @param hosted  the generations that were placed on it by the actors of other nodes
+ * @param builds  the names of its PostgreSQL builds; an earlier release sends none
  */
 public record NodeState(
         String name,
@@ -22,12 +24,25 @@ public record NodeState(
         boolean open,
         int shards,
         Set<String> offered,
-        Set<HostedRun> hosted)
+        Set<HostedRun> hosted,
+        Set<String> builds)
         implements LifecycleMessage {
 
     public NodeState {
         offered = Set.copyOf(offered);
         hosted = Set.copyOf(hosted);
+        builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+    }
+
+    /** Without builds. */
+    public NodeState(
+            String name,
+            ActorRef<GenerationHost.Request> host,
+            boolean open,
+            int shards,
+            Set<String> offered,
+            Set<HostedRun> hosted) {
+        this(name, host, open, shards, offered, hosted, Set.of());
     }
 
     /** This is a local address on the node itself. */

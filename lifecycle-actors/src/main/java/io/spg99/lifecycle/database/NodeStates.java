@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -19,6 +21,41 @@ import org.apache.pekko.actor.typed.ActorRef;
 public final class NodeStates implements PeerNodes {
 
     private final Map<Address, NodeState> states = new ConcurrentHashMap<>();
+
+    private final Supplier<Set<String>> ownBuilds;
+
+    /** For a node without PostgreSQL builds. */
+    public NodeStates() {
+        this(Set::of);
+    }
+
+    /** @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking */
+    public NodeStates(Supplier<Set<String>> ownBuilds) {
+        this.ownBuilds = ownBuilds;
+    }
+
+    Set<String> ownBuilds() {
+        return ownBuilds.get();
+    }
+
+    /** Returns the names of the builds that at least one compute node has, sorted. */
+    public Set<String> builds() {
+        Set<String> builds = new TreeSet<>(ownBuilds());
+        states.values().stream()
+                .filter(state -> state.address().hasGlobalScope())
+                .forEach(state -> builds.addAll(state.builds()));
+        return builds;
+    }
+
+    @Override
+    public boolean hasBuildHere(String build) {
+        return ownBuilds().contains(build);
+    }
+
+    @Override
+    public boolean hasBuild(Address node, String build) {
+        return of(node).filter(state -> state.builds().contains(build)).isPresent();
+    }
 
     void put(NodeState state) {
         states.put(state.address(), state);

@@ -1,10 +1,13 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -25,4 +28,14 @@ public interface TimelineStore {
 
     /** Removes all that belongs to this timeline alone; repeating it is harmless. */
     CompletionStage<Done> delete(TimelineId timeline);
+
+    /** Returns the name of the PostgreSQL build that a timeline runs on. Does not block. */
+    default String buildOf(Base base) {
+        return ImageKeys.buildOf(base.image()).orElse(PostgresBuilds.BUNDLED);
+    }
+
+    /** Returns the names of the PostgreSQL builds that at least one compute node has. */
+    default CompletionStage<Set<String>> builds() {
+        return CompletableFuture.completedStage(Set.of(PostgresBuilds.BUNDLED));
+    }
 }

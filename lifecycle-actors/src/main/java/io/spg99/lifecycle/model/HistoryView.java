@@ -22,6 +22,7 @@ import java.util.Optional;
  *     means at once
  * @param liveBytes what the present state takes: the newest snapshot with the blocks that it shares, and the WAL since
  * @param broughtBack by the last restore or reset, or else by the creation of the branch; empty if only data came back
+ * @param postgresBuild the name of the PostgreSQL build that the current timeline runs on
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -38,12 +39,47 @@ public record HistoryView(
         Boolean restoring,
         Optional<Instant> historyDueAt,
         Optional<Long> liveBytes,
-        Optional<BroughtBack> broughtBack) {
+        Optional<BroughtBack> broughtBack,
+        Optional<String> postgresBuild) {
 
     public HistoryView {
         // Earlier releases wrote views without these fields.
         historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
         restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Without the build. */
+    public HistoryView(
+            Optional<String> parent,
+            Optional<String> parentId,
+            Optional<Instant> branchedAt,
+            Optional<String> branchedLsn,
+            String historyRetention,
+            Optional<Instant> expiresAt,
+            Optional<Instant> archivedAt,
+            Optional<String> archivedLsn,
+            long archiveLagSeconds,
+            Optional<Long> historyBytes,
+            Boolean restoring,
+            Optional<Instant> historyDueAt,
+            Optional<Long> liveBytes,
+            Optional<BroughtBack> broughtBack) {
+        this(
+                parent,
+                parentId,
+                branchedAt,
+                branchedLsn,
+                historyRetention,
+                expiresAt,
+                archivedAt,
+                archivedLsn,
+                archiveLagSeconds,
+                historyBytes,
+                restoring,
+                historyDueAt,
+                liveBytes,
+                broughtBack,
+                Optional.empty());
     }
 
     /** Without the size of the live data, and with nothing brought back. */

@@ -358,6 +358,54 @@ class DatabaseHistoryTest {
         world.replies.expectMessageClass(DatabaseReply.Conflict.class);
     }
 
+    /** Asks for a move, and returns its seal, which must wait until the writer's last WAL is in the archive. */
+    private FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> move(World world) {
+        world.database.tell(
+                new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        world.say(PoolsEvent.Demand.INSTANCE);
+        promise(world, 3);
+        archive(END);
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal = histories.nextSeal();
+        assertEquals(Optional.of(END), seal.request().cut().lsn());
+        assertEquals(Optional.of("bundled"), seal.request().build());
+        return seal;
+    }
+
+    @Test
+    void givenAMove_whenTheActorIsLost_thenTheNextStartsNoWriterAndAsksForTheSameSeal() {
+        World world = running();
+        SealRequest first = move(world).request();
+
+        world.restart();
+        world.say(PoolsEvent.Demand.INSTANCE);
+
+        SealRequest second = histories.nextSeal().request();
+        assertEquals(first.timeline(), second.timeline());
+        assertEquals(first.cut(), second.cut());
+        assertEquals(first.build(), second.build());
+        assertEquals(1, world.started.size());
+    }
+
+    @Test
+    void givenAPageserverThatIgnoresTheBuild_whenAMoveIsSealed_thenItFailsAndTheWaitingClientGetsAWriter() {
+        World world = running();
+
+        move(world)
+                .answer()
+                .complete(new HistoryAnswer.SealMade(
+                        new Sealed("image", Samples.RESTORED.timeline(), END, Optional.empty(), List.of(), 10)));
+
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .contains("older version"));
+        Awaitility.await("a writer starts").until(() -> world.started.size() == 2);
+        assertFalse(wrote(world, TimelineReplaced.class));
+    }
+
     @Test
     void givenARefusedSeal_whenRestoring_thenTheWriterGoesOnAndTheNewTimelineIsDeleted() {
         World world = running();

@@ -105,7 +105,7 @@ class ShardedDatabasesTest {
     /** Some of them hold an array, so their JSON is compared. */
     @Test
     void givenAMessageAboutHistory_whenSerialized_thenItHasTheSameContent() throws IOException {
-        Copy copy = new Copy(Samples.SOURCE, true);
+        Copy copy = new Copy(Samples.SOURCE, true, Optional.of("17-icu78-lz4"));
         ActorRef<HistoryReply> asker = KIT.<HistoryReply>createTestProbe().getRef();
         ActorRef<HistoryAnswer> actor = KIT.<HistoryAnswer>createTestProbe().getRef();
         Lsn lsn = Samples.BASE.end();
@@ -117,7 +117,8 @@ class ShardedDatabasesTest {
                 new SealRequest.Cut(lsn, Optional.of(lsn), at),
                 lsn,
                 SealRequest.Contents.BRANCH,
-                new TimelineOwner("db1", "demo", "app"));
+                new TimelineOwner("db1", "demo", "app"),
+                copy.build());
         NotableCommit drop = new NotableCommit(
                 Samples.AT,
                 lsn,

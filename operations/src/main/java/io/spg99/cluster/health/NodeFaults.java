@@ -4,9 +4,12 @@ import io.spg99.compute.log.ShownText;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.object.BucketProbe;
+import io.spg99.storage.postgres.PostgresBuilds;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Judges a node's own measurements, and puts into words what is wrong. */
 record NodeFaults(String node, HealthSettings settings) {
@@ -77,5 +80,25 @@ record NodeFaults(String node, HealthSettings settings) {
                 id,
                 "Safekeeper %s on %s cannot read or write the WAL of at least one database".formatted(id, node),
                 "check its disk, and search the node's log for 'will be reopened later'");
+    }
+
+    List<Fault> of(PostgresBuilds builds) {
+        Stream<Fault> missing = builds.missing().stream()
+                .map(build -> new Fault(
+                        Kind.POSTGRES_BUILD,
+                        node,
+                        build,
+                        "%s lacks the PostgreSQL build %s, which a database needs".formatted(node, build),
+                        "run 'spg99 postgres add' there; 'spg99 postgres list' shows the builds that it has"));
+        Stream<Fault> unusable = builds.unusable().keySet().stream()
+                .map(path -> quoted(String.valueOf(path.getFileName())))
+                .map(
+                        entry -> new Fault(
+                                Kind.POSTGRES_BUILD,
+                                node,
+                                entry,
+                                "%s cannot use its PostgreSQL installation %s".formatted(node, entry),
+                                "run 'spg99 postgres list' there, or search the node's log for 'cannot use the PostgreSQL build'"));
+        return Stream.concat(missing, unusable).toList();
     }
 }

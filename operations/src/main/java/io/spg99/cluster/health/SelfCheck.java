@@ -2,6 +2,7 @@ package io.spg99.cluster.health;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.storage.postgres.PostgresBuilds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,7 +45,31 @@ public final class SelfCheck implements AutoCloseable {
             Optional<ObjectStorageWatch> objectStorage,
             List<String> safekeepers,
             Supplier<List<String>> failingSafekeepers,
-            IntSupplier databases) {}
+            IntSupplier databases,
+            Supplier<Optional<PostgresBuilds>> builds) {
+
+        /** A node that runs no PostgreSQL. */
+        public Subject(
+                String name,
+                long member,
+                Disks disks,
+                Certificates certificates,
+                Optional<ObjectStorageWatch> objectStorage,
+                List<String> safekeepers,
+                Supplier<List<String>> failingSafekeepers,
+                IntSupplier databases) {
+            this(
+                    name,
+                    member,
+                    disks,
+                    certificates,
+                    objectStorage,
+                    safekeepers,
+                    failingSafekeepers,
+                    databases,
+                    Optional::empty);
+        }
+    }
 
     /** @param unfit why the node cannot run databases; empty if it can */
     public record Result(NodeReport report, Optional<String> unfit) {}
@@ -115,6 +140,7 @@ public final class SelfCheck implements AutoCloseable {
         storage.fault().map(judge::of).ifPresent(faults::add);
         disks.forEach(disk -> judge.of(disk).ifPresent(faults::add));
         certificates.forEach(certificate -> judge.of(certificate, now).ifPresent(faults::add));
+        node.builds().get().map(judge::of).ifPresent(faults::addAll);
         NodeReport report = new NodeReport(
                 node.name(),
                 node.member(),

@@ -48,7 +48,7 @@ final class PrivateServer {
             layFiles(workspace, objects, sealed, pgdata);
             configure(user, pgdata, sockets);
             PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                    workspace.binaries(),
+                    workspace.images().programs(sealed.image()).orElse(workspace.binaries()),
                     user,
                     pgdata,
                     Map.of(),

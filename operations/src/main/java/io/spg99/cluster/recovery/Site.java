@@ -8,6 +8,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.S3ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +47,9 @@ public interface Site {
 
     /** Returns the PostgreSQL that the node would run, and unpacks it into the directory if necessary. */
     PostgresBinaries postgres(Path directory, OsUser user) throws IOException;
+
+    /** Like {@link #postgres}, with the builds that were added to this machine. */
+    PostgresBuilds builds(Path directory, OsUser user) throws IOException;
 
     BaseFiles baseFiles(BaseImages images);
 

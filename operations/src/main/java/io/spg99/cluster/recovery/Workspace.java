@@ -15,6 +15,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.OverlayStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -50,12 +51,13 @@ final class Workspace implements AutoCloseable {
         this.root = root;
         this.user = user;
         this.bucket = bucket;
-        this.binaries = site.postgres(root.resolve("binaries"), user);
+        PostgresBuilds builds = site.builds(root.resolve("binaries"), user);
+        this.binaries = builds.standard();
         this.library = ReadThroughLibrary.install(binaries.home().resolveSibling("native"));
         this.settings = PageserverSettings.defaults()
                 .withRedoDeadline(site.settings().getDuration("spg99.pageserver.redo-deadline"));
         // Reading an image of an earlier release stores a copy of it.
-        this.images = new BaseImages(binaries, user, rehearse().objects(), root.resolve("images"));
+        this.images = new BaseImages(builds, user, rehearse().objects(), root.resolve("images"));
         this.baseFiles = site.baseFiles(images);
     }
 

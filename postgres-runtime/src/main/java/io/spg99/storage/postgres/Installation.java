@@ -185,6 +185,17 @@ record Installation(Path root, Layout layout, String version) {
         return icu.find() ? "installed-icu" + icu.group(1) : "installed";
     }
 
+    String buildName() throws IOException {
+        return buildName(root.resolve(layout.programs()).resolve("postgres"));
+    }
+
+    /** The name says what stored data depends on: the major version, the version of ICU, and lz4. */
+    static String buildName(Path server) throws IOException {
+        String program = Files.readString(server, StandardCharsets.ISO_8859_1);
+        Matcher icu = ICU.matcher(program);
+        return MAJOR + (icu.find() ? "-icu" + icu.group(1) : "") + (program.contains("liblz4.so") ? "-lz4" : "");
+    }
+
     /** Returns the entries sorted by name; none if it is not a directory. */
     static List<Path> children(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {

@@ -44,7 +44,13 @@ public final class InstalledPostgres {
      * @throws IOException if it cannot be used; the message says why
      */
     public static PostgresBinaries open(Path home, Path directory, OsUser user) throws IOException {
-        Installation installation = Installation.find(home, user);
+        PostgresBinaries binaries = copy(Installation.find(home, user), home, directory, user);
+        deleteOthers(binaries);
+        return binaries;
+    }
+
+    /** Like {@link #open}, but keeps the older directories. */
+    static PostgresBinaries copy(Installation installation, Path home, Path directory, OsUser user) throws IOException {
         Path parent = directory.toAbsolutePath();
         Path own = parent.resolve(NAME + installation.version() + "-" + digest(installation, parent));
         PostgresBinaries.requireShellSafe(own);
@@ -54,12 +60,15 @@ public final class InstalledPostgres {
         PostgresBinaries binaries =
                 new PostgresBinaries(own, installation.version(), installation.layout(), installation.build());
         requireRelocated(binaries, home, user);
-        for (Path other : ownDirectories(parent)) {
-            if (!other.equals(own)) {
+        return binaries;
+    }
+
+    static void deleteOthers(PostgresBinaries kept) throws IOException {
+        for (Path other : ownDirectories(kept.home().resolve("..").normalize())) {
+            if (!other.equals(kept.home().normalize())) {
                 FileTree.delete(other);
             }
         }
-        return binaries;
     }
 
     /**

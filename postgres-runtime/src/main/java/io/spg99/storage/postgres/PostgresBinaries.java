@@ -100,7 +100,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
     }
 
     private static void link(Path prepared, Path aside) throws IOException {
-        Path unpacked = prepared.resolve(artifactVersion());
+        Path unpacked = prepared.resolve(bundledVersion());
         if (!Files.isDirectory(unpacked)) {
             try {
                 unpackArchive(prepared);
@@ -113,7 +113,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
     }
 
     private static PostgresBinaries make(Path directory, Source source) throws IOException {
-        String version = artifactVersion();
+        String version = bundledVersion();
         Path home = directory.toAbsolutePath().resolve(version);
         if (!Files.isDirectory(home)) {
             FileTree.makeParentOpen(home);
@@ -158,7 +158,8 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
                 + " supported=[Linux amd64, Linux aarch64]");
     }
 
-    private static String artifactVersion() throws IOException {
+    /** Returns the version of the bundled build, such as {@code 17.11}. */
+    public static String bundledVersion() throws IOException {
         Properties properties = new Properties();
         try (InputStream in = PostgresBinaries.class.getResourceAsStream("binaries.properties")) {
             if (in == null) {

@@ -521,4 +521,9 @@ public final class PostgresProcess {
             }
         });
     }
+
+    /** The programs that this server runs. */
+    public PostgresBinaries binaries() {
+        return launch.binaries();
+    }
 }

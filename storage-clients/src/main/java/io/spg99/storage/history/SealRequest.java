@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param timeline the new timeline
  * @param image the key of the source's base image
  * @param notBefore the new timeline's WAL begins at or after this position, and always after the cut
+ * @param build the PostgreSQL build that the new timeline moves to; empty if it keeps the source's
  */
 public record SealRequest(
         TimelineId timeline,
@@ -21,7 +22,20 @@ public record SealRequest(
         Cut cut,
         Lsn notBefore,
         Contents contents,
-        TimelineOwner owner) {
+        TimelineOwner owner,
+        Optional<String> build) {
+
+    /** The new timeline keeps the source's build. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner) {
+        this(timeline, image, source, cut, notBefore, contents, owner, Optional.empty());
+    }
 
     /**
      * Where the source's WAL is cut. The new timeline has the records that end at or before the cut.

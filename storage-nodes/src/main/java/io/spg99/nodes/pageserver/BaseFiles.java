@@ -1,8 +1,11 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Port: the base images that timelines begin with. All methods block. */
 public interface BaseFiles {
@@ -18,4 +21,22 @@ public interface BaseFiles {
 
     /** The image's files, not to be changed. */
     Path files(String image) throws IOException;
+
+    /**
+     * Returns the programs for a timeline on this image, or empty if it runs on the node's standard build.
+     *
+     * @throws MissingBuildException if the node lacks the timeline's build
+     */
+    default Optional<PostgresBinaries> programs(String image) throws IOException {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the key of an image with the same files, whose timelines run on this PostgreSQL build.
+     *
+     * @throws MissingBuildException if the node lacks the build
+     */
+    default String copyFor(String image, String build) throws IOException {
+        throw new MissingBuildException(build);
+    }
 }

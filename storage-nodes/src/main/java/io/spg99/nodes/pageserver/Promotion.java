@@ -42,8 +42,10 @@ final class Promotion {
      * Returns when the server has replayed exactly {@code wal} and accepts connections.
      *
      * @param deadline for the replay, and again for the shutdown
+     * @param moreSettings further lines of postgresql.conf
      */
-    static Promotion start(Replay replay, PgWalDirectory wal, Path sockets, Duration deadline) throws IOException {
+    static Promotion start(Replay replay, PgWalDirectory wal, Path sockets, Duration deadline, String moreSettings)
+            throws IOException {
         String settings = """
                 unix_socket_directories = '"%s"'
                 port = 5432
@@ -56,7 +58,7 @@ final class Promotion {
                 """.formatted(
                 sockets.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\""));
         replay.configure(
-                settings,
+                settings + moreSettings,
                 "local all " + AgentSession.SUPERUSER + " peer map=local\n",
                 "local \"" + OsUser.own() + "\" " + AgentSession.SUPERUSER + "\n");
         CompletableFuture<Void> standby = new CompletableFuture<>();

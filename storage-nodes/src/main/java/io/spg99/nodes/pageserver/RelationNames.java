@@ -74,7 +74,7 @@ public final class RelationNames {
             }
             replay.layFiles(base);
             Promotion server =
-                    Promotion.start(replay, replay.takeWal(fetched, lineage, manifest.end()), sockets, deadline);
+                    Promotion.start(replay, replay.takeWal(fetched, lineage, manifest.end()), sockets, deadline, "");
             return query(server.socket(), deadline, files);
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);

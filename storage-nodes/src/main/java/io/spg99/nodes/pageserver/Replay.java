@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.WalFiles;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class Replay implements AutoCloseable {
 
     private final Replayer shared;
+    private final PostgresBinaries programs;
     private final SnapshotReader reader;
     private final Manifest before;
     private final Path image;
@@ -49,13 +51,23 @@ final class Replay implements AutoCloseable {
      * @param reader its manifest's timeline names the directories, and gets the new layers
      * @param image  the base image's files
      */
-    Replay(Replayer shared, SnapshotReader reader, Path image) {
+    Replay(Replayer shared, SnapshotReader reader, Path image) throws IOException {
+        this(shared, reader, image, reader.manifest().image());
+    }
+
+    /** @param runsAs the key of the image whose PostgreSQL build runs the replay */
+    Replay(Replayer shared, SnapshotReader reader, Path image, String runsAs) throws IOException {
+        this.programs = shared.images().programs(runsAs).orElse(shared.binaries());
         this.shared = shared;
         this.reader = reader;
         this.before = reader.manifest();
         this.image = image;
         this.pgdata = shared.directories().pgdata(before.timeline());
         this.pgWal = pgdata.resolve("pg_wal");
+    }
+
+    PostgresBinaries programs() {
+        return programs;
     }
 
     Path pgdata() {
@@ -149,13 +161,7 @@ final class Replay implements AutoCloseable {
         Consumer<String> log =
                 PostgresLog.sink(Map.of("timeline", before.timeline().value()));
         PostgresProcess started = PostgresProcess.start(new PostgresProcess.Launch(
-                shared.binaries(),
-                shared.user(),
-                pgdata,
-                files().environment(),
-                Map.of(),
-                false,
-                observer.andThen(log)));
+                programs, shared.user(), pgdata, files().environment(), Map.of(), false, observer.andThen(log)));
         server = started;
         return started;
     }

@@ -1,9 +1,12 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.BlockRange;
@@ -83,10 +86,11 @@ final class SealReplay implements SealProtocol.Replay {
     public Origin run(Optional<Manifest> start, WalArchive.End wal) throws IOException {
         times.ended("choose");
         Path image = replayer.images().files(request.image());
+        String newImage = newImage();
         Manifest before = start.isPresent() ? start.get() : imageManifest(image);
         SnapshotReader reader = new SnapshotReader(store, before.sharedWith(request.timeline()), image);
         Path fetched = FileTree.makeOpen(replayer.directories().wal(request.timeline()));
-        try (Replay replay = new Replay(replayer, reader, image);
+        try (Replay replay = new Replay(replayer, reader, image, newImage);
                 SealThreads beside = new SealThreads()) {
             Future<CutWal> fetching = Blocking.run(beside, () -> CutWal.fetch(archive, request, before, wal, fetched));
             CommitSummaries summaries = new CommitSummaries(objects, before.timeline());
@@ -100,10 +104,10 @@ final class SealReplay implements SealProtocol.Replay {
             Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();
             TimelineBase base = renew(replay.pgdata(), image);
-            Manifest first = storeChanges(replay, base);
+            Manifest first = storeChanges(replay, base).withImage(newImage);
             times.ended("store");
             Sealed sealed = new Sealed(
-                    request.image(),
+                    newImage,
                     base,
                     found.cut(),
                     found.lastCommitAt(Blocking.await(summary)),
@@ -114,6 +118,28 @@ final class SealReplay implements SealProtocol.Replay {
             FileTree.delete(fetched);
             times.ended("clean");
         }
+    }
+
+    /** A move replays on the new build too, because WAL depends on neither ICU nor the extensions that tenants have. */
+    private String newImage() throws IOException {
+        try {
+            return request.build().isPresent()
+                    ? replayer.images().copyFor(request.image(), request.build().get())
+                    : request.image();
+        } catch (MissingBuildException e) {
+            throw new SealRefusedException(String.valueOf(e.getMessage()), false);
+        }
+    }
+
+    /** A move runs the functions in the tenant's indexes, so they get the same limits as in a writer. */
+    private String settings(Replay replay) throws IOException {
+        if (request.build().isEmpty()) {
+            return "";
+        }
+        return NativeLibrary.install("spg99_owner", replay.programs().home().resolveSibling("native"))
+                .map(library -> "shared_preload_libraries = '\"%s\"'\n"
+                        .formatted(library.toString().replace("'", "''")))
+                .orElse("");
     }
 
     private long storeLogins(SealStatements.Kept kept) throws IOException {
@@ -148,8 +174,12 @@ final class SealReplay implements SealProtocol.Replay {
         Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
         Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
         try {
-            Promotion server = Promotion.start(replay, wal, sockets, deadline);
+            Promotion server = Promotion.start(replay, wal, sockets, deadline, settings(replay));
             times.ended("replay");
+            if (request.build().isPresent()) {
+                BuildChange.run(server.socket(), request.build().get(), deadline);
+                times.ended("indexes");
+            }
             SealStatements.Kept kept = new SealStatements(server.socket(), deadline)
                     .run(request.owner().name(), request.contents());
             times.ended("sql");

@@ -27,7 +27,7 @@ final class SealStatements {
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared, gid";
 
     /** The base image creates the tenant's database first. */
-    private static final String DATABASE = "SELECT datname FROM pg_database ORDER BY oid LIMIT 1";
+    static final String DATABASE = "SELECT datname FROM pg_database ORDER BY oid LIMIT 1";
 
     private static final String LOGINS = RoleLogin.SELECT + "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
 
@@ -104,14 +104,14 @@ final class SealStatements {
         }
     }
 
-    private static void execute(Connection connection, String sql) throws SQLException {
+    static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);
             statement.execute(sql);
         }
     }
 
-    private static List<String> column(Connection connection, String query) throws SQLException {
+    static List<String> column(Connection connection, String query) throws SQLException {
         List<String> values = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(query)) {

@@ -190,4 +190,20 @@ public record Manifest(
     public long size() {
         return files.stream().mapToLong(SnapshotFile::size).sum();
     }
+
+    /** The same files over a copy of the base image that has another key. */
+    public Manifest withImage(String copy) {
+        return new Manifest(
+                timeline,
+                systemIdentifier,
+                segmentSize,
+                copy,
+                generation,
+                redo,
+                end,
+                madeAtMillis,
+                layers,
+                directories,
+                files);
+    }
 }

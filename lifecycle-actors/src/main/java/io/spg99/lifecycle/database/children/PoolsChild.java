@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,12 +127,19 @@ public final class PoolsChild {
         tell(PoolsCommand.Admit.INSTANCE);
     }
 
-    /** Refuses all clients until the pools are told to admit them again. */
+    /**
+     * Refuses all clients until the pools are told to admit them again. They are told the cause only if it is a missing
+     * build, because other causes can name the platform's files and addresses.
+     */
     public void refuseAfterFailedWake(Existing database) {
         spawnIfAbsent(database);
+        String missing =
+                MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
+        boolean lacksBuild = database.lastError().orElse("").contains(missing);
         tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
                 "58000",
-                "database \"" + database.spec().name() + "\" cannot be started",
+                "database \"" + database.spec().name() + "\" cannot be started"
+                        + (lacksBuild ? ", because " + missing : ""),
                 "Try again in " + actor.timings().errorPause().toSeconds()
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }

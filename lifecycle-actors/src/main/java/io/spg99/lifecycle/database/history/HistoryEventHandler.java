@@ -50,6 +50,7 @@ public final class HistoryEventHandler {
             case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
+            case HistoryEvent.BuildsListed listed -> restoration.onBuildsListed(database, listed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
         };

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -21,17 +22,20 @@ import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Gives a database another timeline: for a restore or a reset, and after the platform was recovered from its bucket.
+ * Gives a database another timeline: for a restore or a reset, for a move to another PostgreSQL build, and after the
+ * platform was recovered from its bucket.
  *
  * <pre>
  * RestoreStarted -> seal, while the writer serves -> transactions finish, new ones wait -> writer killed
@@ -42,11 +46,17 @@ import org.apache.pekko.actor.typed.ActorRef;
  * The promises keep an old writer that still runs somewhere from acknowledging a commit. A recovery has no writer and
  * no Safekeepers to ask, so it goes from the seal to {@code TimelineReplaced}. Only the two ends are persisted: an actor
  * that recovers asks for the seal again, and gets the same result.
+ *
+ * <p>A move must keep every commit, so it ends the writer first and seals the complete archive. No writer starts from
+ * {@code RestoreStarted} until the move has ended.
  */
 public final class Restoration {
 
     /** The time that running transactions get. Their work is about to be undone, so it only spares them an error. */
     private static final Duration DRAIN = Duration.ofMillis(300);
+
+    /** A move keeps the work of running transactions, so it waits longer for them. */
+    private static final Duration MOVE_DRAIN = Duration.ofSeconds(3);
 
     /** After this time the restore fails, and clients continue on the old timeline. */
     private static final Duration SWITCH_LIMIT = Duration.ofSeconds(25);
@@ -63,6 +73,12 @@ public final class Restoration {
 
     /** No seal is running. If one is needed, it begins when {@link Timer#RESTORE_PAUSE} is over. */
     private record Idle() implements Stage {}
+
+    /** A move finds out whether its build exists, before it disturbs any client. */
+    private record Checking(TimelineId timeline) implements Stage {}
+
+    /** A move ends the writer before its seal. See {@link Switching} for {@code frozen}. */
+    private record Quiescing(boolean frozen) implements Stage {}
 
     private record Sealing(TimelineId timeline) implements Stage {}
 
@@ -100,7 +116,17 @@ public final class Restoration {
 
     /** Returns true while no writer may start on the current timeline. */
     public boolean holdsWakes(Existing database) {
-        return stage instanceof Switching || TimelineFacts.needsRecovery(database, actor.services());
+        return stage instanceof Switching
+                || movesTo(database).isPresent()
+                || TimelineFacts.needsRecovery(database, actor.services());
+    }
+
+    /** Returns the build of a move that is in progress. */
+    private Optional<String> movesTo(Existing database) {
+        return database.timelines()
+                .restoring()
+                .filter(restore -> !TimelineFacts.needsRecovery(database, actor.services()))
+                .flatMap(restore -> restore.from().build());
     }
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
@@ -108,14 +134,20 @@ public final class Restoration {
         if (refusal.isPresent()) {
             return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
         }
+        Copy from = restore.from()
+                .build()
+                .map(build -> SealPlans.move(database, build))
+                .orElse(restore.from());
         return Step.go(
-                "restore requested",
+                from.build()
+                        .map(build -> "move to the build " + build + " requested")
+                        .orElse("restore requested"),
                 state -> {
                     failures = 0;
                     caller = Optional.of(restore.replyTo());
                     actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
                 },
-                new RestoreStarted(SealPlans.id(UUID.randomUUID()).value(), restore.from(), actor.now()));
+                new RestoreStarted(SealPlans.id(UUID.randomUUID()).value(), from, actor.now()));
     }
 
     private Optional<String> refusal(Existing database) {
@@ -153,10 +185,54 @@ public final class Restoration {
         boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
         return switch (stage) {
             case Idle idle ->
-                paused ? Step.NOTHING : Step.act(() -> request(database).ifPresent(request -> seal(database, request)));
+                paused
+                        ? Step.NOTHING
+                        : Step.act(() -> request(database).ifPresent(request -> begin(database, request)));
+            case Checking checking -> Step.NOTHING;
+            case Quiescing quiescing -> paused && !database.isAsleep() ? Step.NOTHING : quiesce(database, quiescing);
             case Sealing sealing -> Step.NOTHING;
             case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
         };
+    }
+
+    private void begin(Existing database, SealRequest request) {
+        if (request.build().isEmpty()) {
+            seal(database, request);
+            return;
+        }
+        stage = new Checking(request.timeline());
+        actor.pipe(
+                () -> actor.services().timelines().builds(),
+                outcome -> new HistoryEvent.BuildsListed(request.timeline(), outcome));
+    }
+
+    // ---- before the seal of a move ------------------------------------------------------------------------------
+
+    Step.Go onBuildsListed(Existing database, HistoryEvent.BuildsListed listed) {
+        if (!stage.equals(new Checking(listed.timeline()))) {
+            return actor.ignoreStale(listed);
+        }
+        if (!(listed.outcome() instanceof Outcome.Ok<Set<String>> builds)) {
+            return onSealFailed(database, Outcome.why(listed.outcome()), false);
+        }
+        if (movesTo(database).filter(builds.value()::contains).isEmpty()) {
+            return fail(
+                    database,
+                    "no compute node has that build, only " + String.join(", ", builds.value())
+                            + "; 'spg99 postgres add' adds one");
+        }
+        return Step.act(() -> {
+            stage = new Quiescing(false);
+            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+        });
+    }
+
+    private Step.Go quiesce(Existing database, Quiescing quiescing) {
+        if (!archiving.isComplete(database)) {
+            return endWriter(database, quiescing.frozen(), new Quiescing(true), MOVE_DRAIN);
+        }
+        actor.timers().cancel(Timer.RESTORE_DEADLINE);
+        return Step.act(() -> request(database).ifPresent(request -> seal(database, request)));
     }
 
     // ---- the seal -----------------------------------------------------------------------------------------------
@@ -189,6 +265,9 @@ public final class Restoration {
             case Outcome.Ok<SealResult> ok ->
                 switch (ok.value()) {
                     case SealResult.Refused refused -> onSealFailed(database, refused.reason(), true);
+                    case SealResult.Made made
+                    when !hasWantedBuild(database, made) ->
+                        fail(database, "the Pageserver has an older version: finish the upgrade first");
                     case SealResult.Made made ->
                         Step.act(() -> {
                             stage = new Switching(made, false);
@@ -198,13 +277,18 @@ public final class Restoration {
         };
     }
 
+    private boolean hasWantedBuild(Existing database, SealResult.Made made) {
+        Optional<String> wanted = movesTo(database);
+        return wanted.isEmpty() || wanted.equals(ImageKeys.buildOf(made.sealed().image()));
+    }
+
     /** A recovery never gives up, because the database has nothing else. */
     private Step.Go onSealFailed(Existing database, String reason, boolean refused) {
         failures++;
         actor.log().warn("the seal has failed: tries={} reason={}", failures, reason);
         boolean recovery = TimelineFacts.needsRecovery(database, actor.services());
         if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
-            return fail(reason);
+            return fail(database, reason);
         }
         stage = new Idle();
         status.setRestoreTrouble(
@@ -233,12 +317,15 @@ public final class Restoration {
                     .map(restore -> restore.from().source());
             return replace(database, switching.made(), from, Window.archivedEnd(database, storage.known(database)));
         }
-        if (!switching.frozen()
-                && stopping.canDrain(database)
-                && !database.scaleState().hasCandidate()) {
-            stage = new Switching(switching.made(), true);
+        return endWriter(database, switching.frozen(), new Switching(switching.made(), true), DRAIN);
+    }
+
+    /** @param whileFrozen the stage in which running transactions finish */
+    private Step.Go endWriter(Existing database, boolean frozen, Stage whileFrozen, Duration drain) {
+        if (!frozen && stopping.canDrain(database) && !database.scaleState().hasCandidate()) {
+            stage = whileFrozen;
             pools.freeze(database, SWITCH_LIMIT);
-            actor.timers().start(Timer.RESTORE_PAUSE, DRAIN);
+            actor.timers().start(Timer.RESTORE_PAUSE, drain);
             return Step.NOTHING;
         }
         return stopping.stopForRestore(database);
@@ -246,8 +333,9 @@ public final class Restoration {
 
     /** Returns true if the pools' next report on a freeze is for the restore. */
     public boolean isDraining(Existing database) {
-        return stage instanceof Switching switching
-                && switching.frozen()
+        boolean frozen =
+                (stage instanceof Switching switching && switching.frozen()) || stage.equals(new Quiescing(true));
+        return frozen
                 && database.lifecycle() == Lifecycle.READY
                 && !database.scaleState().frozen();
     }
@@ -271,26 +359,33 @@ public final class Restoration {
     // ---- a restore that fails -----------------------------------------------------------------------------------
 
     Step.Go onDeadline(Existing database) {
-        if (!(stage instanceof Switching) || TimelineFacts.needsRecovery(database, actor.services())) {
+        if (!(stage instanceof Switching || stage instanceof Quiescing)
+                || TimelineFacts.needsRecovery(database, actor.services())) {
             return actor.ignoreStale(Timer.RESTORE_DEADLINE);
         }
         String cause = archiving.lastFailure().orElse("the writer did not end, or the Safekeepers did not answer");
-        return fail("the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause)
-                .andThen(state -> {
-                    if (state.isAsleep()) {
-                        stopping.onStopped();
-                    }
-                });
+        return fail(
+                database, "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause);
     }
 
     /**
      * {@link Expiry} deletes the new timeline, and only after this event. Another incarnation of the actor may have
      * completed the restore meanwhile, and the journal then refuses the event.
      */
-    private Step.Go fail(String cause) {
+    private Step.Go fail(Existing database, String cause) {
+        boolean heldWakes = holdsWakes(database);
         end();
-        String reason = "the restore has failed, and the database is unchanged: " + cause;
+        String what =
+                movesTo(database).map(build -> "the move to the build " + build).orElse("the restore");
+        String reason = what + " has failed, and the database is unchanged: " + cause;
         return Step.go(
-                reason, state -> answer(new DatabaseReply.Conflict(reason)), new RestoreFailed(reason, actor.now()));
+                reason,
+                state -> {
+                    answer(new DatabaseReply.Conflict(reason));
+                    if (heldWakes && state.isAsleep()) {
+                        stopping.onStopped();
+                    }
+                },
+                new RestoreFailed(reason, actor.now()));
     }
 }

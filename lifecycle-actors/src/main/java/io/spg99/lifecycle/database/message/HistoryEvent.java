@@ -8,6 +8,7 @@ import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.Done;
 
 /** The messages that a Database actor's history parts send to it. A result for another timeline is stale. */
@@ -31,4 +32,7 @@ public sealed interface HistoryEvent {
             implements HistoryEvent {}
 
     record FormerDeleted(TimelineId timeline, Outcome<Done> outcome) implements HistoryEvent {}
+
+    /** The names of the cluster's PostgreSQL builds, for the move that makes this timeline. */
+    record BuildsListed(TimelineId timeline, Outcome<Set<String>> outcome) implements HistoryEvent {}
 }

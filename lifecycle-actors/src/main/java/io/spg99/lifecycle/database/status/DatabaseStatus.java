@@ -145,7 +145,8 @@ public final class DatabaseStatus {
                 restoring,
                 hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()),
                 plan.liveBytes(),
-                database.timelines().broughtBack());
+                database.timelines().broughtBack(),
+                database.begin().map(actor.services().timelines()::buildOf));
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

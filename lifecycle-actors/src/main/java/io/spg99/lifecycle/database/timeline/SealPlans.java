@@ -11,6 +11,7 @@ import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
@@ -41,7 +42,41 @@ public final class SealPlans {
     }
 
     public static SealRequest restore(Existing database, Measures known, RestoreStarted restore) {
+        if (restore.from().build().isPresent()) {
+            return move(database, known, restore);
+        }
         return copy(database, new TimelineId(restore.timelineId()), restore.from(), beyond(database, known));
+    }
+
+    /**
+     * Returns what is persisted for a move. An earlier release would take it for a restore, and lose the commits after
+     * its limit. No history reaches this limit, so that restore fails instead.
+     */
+    public static Copy move(Existing database, String build) {
+        DatabaseSpec spec = database.spec();
+        Source all = new Source(
+                spec.databaseId(),
+                spec.name(),
+                StoredBase.of(database.made()),
+                new Lsn(Long.MAX_VALUE),
+                Optional.empty(),
+                Optional.empty());
+        return new Copy(all, true, Optional.of(build));
+    }
+
+    /** The writer has ended, and the archive has all of its WAL. */
+    private static SealRequest move(Existing database, Measures known, RestoreStarted move) {
+        Base base = database.made();
+        Lsn end = Window.archivedEnd(database, known);
+        return new SealRequest(
+                new TimelineId(move.timelineId()),
+                base.image(),
+                base.timeline(),
+                new SealRequest.Cut(end, Optional.of(end), Optional.empty()),
+                beyond(database, known),
+                SealRequest.Contents.UNCHANGED,
+                owner(database),
+                move.from().build());
     }
 
     private static SealRequest copy(Existing database, TimelineId timeline, Copy from, Lsn notBefore) {

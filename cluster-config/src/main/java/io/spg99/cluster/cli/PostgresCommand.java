@@ -1,0 +1,142 @@
+package io.spg99.cluster.cli;
+
+import io.spg99.cluster.builds.BuildInstaller;
+import io.spg99.storage.postgres.AddedBuild;
+import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code ./spg99 postgres add} and {@code ./spg99 postgres list}. */
+@Command(
+        name = "postgres",
+        description = "Add PostgreSQL builds to this machine, and list them.",
+        footer = {"spg99 postgres add", "spg99 postgres list"},
+        synopsisSubcommandLabel = "COMMAND",
+        mixinStandardHelpOptions = true)
+final class PostgresCommand {
+
+    private static final int SERVER = 17;
+    private static final String ROW = "%-14s %-8s %-20s %-16s %s%n";
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    @Command(
+            name = "add",
+            description = "Install conda-forge's PostgreSQL 17 with pgvector, lz4 and the client programs, or register"
+                    + " an installed one. New databases run on it. A running platform needs no restart.",
+            footer = {
+                "spg99 postgres add",
+                "spg99 postgres add --postgis",
+                "spg99 postgres add /usr/lib/postgresql/17",
+                "spg99 postgres add --version 18"
+            })
+    int add(
+            @Option(
+                            names = {"-h", "--help"},
+                            usageHelp = true,
+                            description = "Show this help message and exit.")
+                    boolean help,
+            @Option(names = "--postgis", description = "Install PostGIS too.") boolean postgis,
+            @Option(
+                            names = "--version",
+                            paramLabel = "MAJOR",
+                            defaultValue = "17",
+                            description = "17 (default), or a later one, of which only 'db import' uses the programs.")
+                    int major,
+            @Parameters(
+                            paramLabel = "DIR",
+                            arity = "0..1",
+                            description = "The installation to register, such as /usr for Debian's or PGDG's packages.")
+                    Optional<Path> directory)
+            throws IOException {
+        if (major < SERVER) {
+            throw new ParameterException(
+                    commandLine(), "--version must be 17 or later: the programs of 17 also import from older servers");
+        }
+        if (postgis && (major != SERVER || directory.isPresent())) {
+            throw new ParameterException(commandLine(), "--postgis cannot be combined with DIR or another version");
+        }
+        PrintWriter out = commandLine().getOut();
+        if (major != SERVER) {
+            out.printf(
+                    "Added pg_dump and pg_restore %s for 'spg99 db import'. No database runs on that version.%n",
+                    installer().addClients(major, directory));
+            return 0;
+        }
+        AddedBuild build = directory.isPresent()
+                ? installer().register(directory.get())
+                : installer().install(postgis);
+        out.printf("""
+                Added the build %s (PostgreSQL %s). New databases run on it, and a running platform needs no restart.
+                Existing databases keep their build. This moves one:
+                  spg99 db set TENANT/DB --postgres-build %s
+                """, build.name(), build.version(), build.name());
+        return 0;
+    }
+
+    @Command(
+            name = "list",
+            description = "List the PostgreSQL builds of this machine.",
+            footer = "spg99 postgres list",
+            mixinStandardHelpOptions = true)
+    int list() throws IOException {
+        PrintWriter out = commandLine().getOut();
+        out.printf(ROW, "BUILD", "VERSION", "USED FOR", "ADDS", "DIRECTORY");
+        Set<String> seen = new HashSet<>();
+        List<BuildInstaller.Listed> entries = installer().list();
+        for (BuildInstaller.Listed entry : entries) {
+            if (entry.build().isPresent()) {
+                AddedBuild build = entry.build().get();
+                String use = seen.isEmpty()
+                        ? "new databases"
+                        : seen.contains(build.name()) ? "nothing (replaced)" : "its databases";
+                seen.add(build.name());
+                out.printf(ROW, build.name(), build.version(), use, additions(build), entry.path());
+            } else if (entry.problem().isEmpty()) {
+                out.printf(ROW, "-", entry.version(), "import", "-", entry.path());
+            }
+        }
+        String use = seen.isEmpty() ? "new databases" : "its databases";
+        out.printf(ROW, PostgresBuilds.BUNDLED, PostgresBinaries.bundledVersion(), use, "-", "-");
+        entries.forEach(entry -> entry.problem()
+                .ifPresent(problem -> commandLine().getErr().printf("Cannot use %s: %s%n", entry.path(), problem)));
+        return entries.stream().anyMatch(entry -> entry.problem().isPresent()) ? 1 : 0;
+    }
+
+    private static String additions(AddedBuild build) {
+        List<String> names = Stream.of("vector", "postgis")
+                .filter(build.extensions()::contains)
+                .toList();
+        return names.isEmpty() ? "-" : String.join(", ", names);
+    }
+
+    private BuildInstaller installer() throws IOException {
+        return new BuildInstaller(
+                BuildDirectories.ofThisProcess(),
+                OsUser.forPostgres(),
+                commandLine().getErr()::println);
+    }
+
+    private CommandLine commandLine() {
+        return Objects.requireNonNull(spec).commandLine();
+    }
+}

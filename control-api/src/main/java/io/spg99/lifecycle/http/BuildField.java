@@ -1,0 +1,60 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Moment;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The field {@code postgres_build} of a change, which moves a database to another PostgreSQL build. */
+final class BuildField {
+
+    static final String NAME = "postgres_build";
+
+    private final Catalog catalog;
+    private final Histories histories;
+    private final Sources sources;
+
+    BuildField(ApiServices services) {
+        this.catalog = services.catalog();
+        this.histories = services.histories();
+        this.sources = new Sources(services);
+    }
+
+    /**
+     * Returns the build that the request names, unless the database has it already.
+     *
+     * @param fields all that the request may have
+     */
+    static Optional<String> wanted(ApiRequest request, DatabaseView view, List<String> fields) {
+        Optional<String> build = request.body().text(NAME);
+        if (build.isEmpty()
+                || (build.equals(view.history().postgresBuild())
+                        && !view.history().restoring())) {
+            return Optional.empty();
+        }
+        if (!build.get().matches("[a-z0-9-]{1,40}")) {
+            throw ApiError.badField(NAME, "\"" + NAME + "\" must be a name that 'spg99 postgres list' shows");
+        }
+        // A move can be refused after some time, and the request would then have changed half of what it names.
+        if (fields.stream().filter(request.body()::has).count() > 1) {
+            throw ApiError.badField(NAME, "a move to another \"" + NAME + "\" must be the only change of its request");
+        }
+        KeyRights.require(request.key(), Permission.CAN_DELETE, "a move to another build empties unlogged tables");
+        return build;
+    }
+
+    /** Locating the present first shows that the history works, before the writer is stopped. */
+    CompletionStage<DatabaseReply> move(DatabaseRow database, String build) {
+        return sources.locate(database, Moment.NOW, NAME)
+                .thenCompose(source -> catalog.refuseOlderPrograms()
+                        .thenCompose(done -> histories.restore(
+                                database.spec().databaseId(), new Copy(source, true, Optional.of(build)))));
+    }
+}

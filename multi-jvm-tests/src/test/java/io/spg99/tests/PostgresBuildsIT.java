@@ -1,0 +1,347 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.JavaProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** A platform that gets conda-forge's PostgreSQL beside the bundled one while it runs. */
+@Slow
+class PostgresBuildsIT {
+
+    private static final String DATABASES = "/v2/tenants/demo/dbs";
+    private static final String BUNDLED = "bundled";
+    private static final String LONG_TEXT = "repeat('xy', 5000)";
+
+    /** The bundled ICU is older than Georgian's capital letters, so the two builds sort these words differently. */
+    private static final String WORDS = """
+            CREATE EXTENSION amcheck;
+            CREATE TYPE words AS RANGE (subtype = text, collation = "und-x-icu");
+            CREATE TABLE word (id int PRIMARY KEY, icu text COLLATE "und-x-icu", plain text, span words);
+            INSERT INTO word SELECT n, w, w, words(w, NULL) FROM generate_series(0, 79) n,
+                LATERAL (SELECT chr(CASE n % 2 WHEN 0 THEN 4304 ELSE 7312 END + n / 2) AS w) letter;
+            CREATE FUNCTION is_early(w text) RETURNS boolean IMMUTABLE LANGUAGE plpgsql
+                AS 'BEGIN RETURN w COLLATE "und-x-icu" < chr(4320); END';
+            CREATE INDEX by_column ON word (icu);
+            CREATE INDEX by_range ON word (span);
+            CREATE INDEX by_predicate ON word (id) WHERE plain COLLATE "und-x-icu" < chr(4320);
+            CREATE INDEX by_function ON word (is_early(plain));
+            CREATE INDEX not_icu ON word (lower(plain));
+            """;
+
+    private static final String ORDER = "SELECT string_agg(id::text, ' ' ORDER BY icu, id) FROM word";
+    private static final String FILES =
+            "SELECT string_agg(pg_relation_filenode(name)::text, ' ') FROM unnest('{word_pkey,not_icu}'::regclass[]) name";
+
+    private static Path directory;
+    private static Path builds;
+    private static Map<String, String> environment;
+    private static DevProcess dev;
+    private static String added;
+
+    @BeforeAll
+    static void startAndAdd() throws Exception {
+        Path pgvector = InstalledTools.directory("pgvector");
+        assumeTrue(Files.isDirectory(pgvector), "pgvector is not installed: run .ci/install");
+        directory = DevProcess.temporaryDirectory();
+        // As root the servers run as another user, which cannot enter root's home.
+        Path installed = directory.resolve("conda");
+        FileTree.link(pgvector, installed);
+        builds = directory.resolve("builds");
+        environment = Map.of(BuildDirectories.VARIABLE, builds.toString());
+        dev = DevProcess.start(directory.resolve("data"), environment);
+        create("{\"name\":\"words\"}");
+
+        String said = succeed(environment, "postgres", "add", installed.toString());
+
+        added = said.replaceFirst("(?s).*Added the build (\\S+) .*", "$1");
+        assertTrue(added.matches("17-icu\\d+-lz4"), said);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        if (dev != null) {
+            dev.close();
+        }
+        if (directory != null) {
+            FileTree.delete(directory);
+        }
+    }
+
+    @Test
+    void givenADatabaseFromBeforeTheAddition_whenItMovesUnderLoad_thenItKeepsEveryCommitAndGetsPgvector()
+            throws Exception {
+        assertEquals(BUNDLED, buildOf("app"));
+        SQLException missing = assertThrows(SQLException.class, () -> sql("app", "CREATE EXTENSION vector"));
+        assertContains(missing.toString(), "spg99 postgres add");
+        try (Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password()).thinking(Duration.ofMillis(10))) {
+            ledger.createTable();
+            ledger.start(2);
+            ledger.awaitProgress(20);
+            long generation = describe("app").path("generation").asLong();
+            assertContains(refusal("app", "17-icu1"), "only " + added + ", bundled");
+            assertEquals(generation, describe("app").path("generation").asLong(), "the writer was not disturbed");
+
+            move("app", added);
+
+            ledger.awaitProgress(20);
+            assertEquals("3", sql("app", "CREATE EXTENSION vector; SELECT vector_dims('[1,2,3]'::vector)"));
+            assertContains(refusal("app", BUNDLED), "lacks extensions that the database uses (vector)");
+            ledger.awaitProgress(20);
+            ledger.stop();
+            ledger.verify();
+        }
+    }
+
+    @Test
+    void givenIndexesThatDependOnIcu_whenTheDatabaseMovesThereAndBack_thenTheyFitEachBuild() throws Exception {
+        sql("words", WORDS);
+        String bundledOrder = sql("words", ORDER);
+        String files = sql("words", FILES);
+
+        move("words", added);
+
+        assertFalse(bundledOrder.equals(sql("words", ORDER)), "the builds sort differently");
+        assertFitsItsBuild("words");
+        assertEquals(files, sql("words", FILES), "other indexes are not rebuilt");
+        // Redo must accept a timeline whose first snapshot shares the files of another build's image.
+        sql("words", "DELETE FROM word WHERE id = 0; INSERT INTO word VALUES (0, chr(4304), chr(4304))");
+        dev.api().stop("demo", "words");
+        dev.api().awaitSnapshot("demo", "words", Limits.HANG);
+
+        move("words", BUNDLED);
+
+        assertEquals(bundledOrder, sql("words", ORDER));
+        assertFitsItsBuild("words");
+        JsonNode report = dev.api().post(DATABASES + "/words/verify", "{}").body();
+        assertEquals(0, report.path("damage").size(), report::toString);
+    }
+
+    private static void assertFitsItsBuild(String database) throws SQLException {
+        sql(database, "SELECT bt_index_check(indexrelid, true) FROM pg_index WHERE indrelid = 'word'::regclass");
+        assertEquals("0", sql(database, """
+                SELECT count(*) FROM pg_collation
+                WHERE collprovider = 'i' AND collversion <> pg_collation_actual_version(oid)"""));
+    }
+
+    @Test
+    void givenLz4Data_whenTheDatabaseShallMoveToTheBundledBuild_thenThatIsRefusedUntilTheDataIsGone() throws Exception {
+        create("{\"name\":\"packed\"}");
+        sql("packed", "CREATE TABLE declared (body text COMPRESSION lz4)");
+        assertContains(refusal("packed", BUNDLED), "lacks lz4, which columns use (public.declared.body)");
+        // The index's function fails if the search for lz4 values, or the rebuilding, calls it as a superuser.
+        sql("packed", """
+                DROP TABLE declared;
+                CREATE FUNCTION one() RETURNS int IMMUTABLE LANGUAGE plpgsql
+                    AS 'BEGIN ASSERT NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user); RETURN 1; END';
+                CREATE TABLE hidden (id int, body text);
+                CREATE INDEX ON hidden ((id + one()));
+                SET LOCAL default_toast_compression = lz4;
+                INSERT INTO hidden VALUES (1, %s);
+                ALTER TABLE hidden ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY""".formatted(LONG_TEXT));
+        assertContains(refusal("packed", BUNDLED), "values in public.hidden are compressed");
+        sql("packed", "ALTER TABLE hidden DISABLE ROW LEVEL SECURITY; UPDATE hidden SET body = body || ''");
+
+        move("packed", BUNDLED);
+
+        assertEquals("t", sql("packed", "SELECT body = " + LONG_TEXT + " FROM hidden"));
+    }
+
+    @Test
+    void givenANewDatabase_whenItIsBranchedRestoredAndRecovered_thenItKeepsTheAddedBuild() throws Exception {
+        assertEquals(
+                added, create("{\"name\":\"search\"}").path("postgres_build").asText());
+        sql("search", "CREATE EXTENSION vector; CREATE TABLE item AS SELECT '[3,4]'::vector AS embedding");
+        BucketRecovery.branch(dev, "search", "preview");
+        assertEquals(
+                202,
+                dev.api()
+                        .post(DATABASES + "/search/restore", "{\"at\":\"now\"}")
+                        .status());
+        awaitReplaced("search");
+        assertHasVectors("search", "preview");
+
+        Path data = dev.data();
+        BucketRecovery recovery = new BucketRecovery(data, environment);
+        recovery.backUpKeys();
+        // The bucket has the catalog with the restore once it has a database that was created later.
+        create("{\"name\":\"last\"}");
+        recovery.awaitCheck("demo/last");
+        recovery.destroy(dev);
+        recovery.recover("--yes", "--force");
+        dev = DevProcess.start(data, environment);
+
+        assertHasVectors("search", "preview");
+    }
+
+    private static void assertHasVectors(String... databases) throws SQLException {
+        for (String database : databases) {
+            assertEquals("5", sql(database, "SELECT vector_norm(embedding) FROM item"));
+            assertEquals(added, buildOf(database));
+        }
+    }
+
+    @Test
+    void givenARemovedBuild_whenItsDatabaseIsUsed_thenTheErrorAndHealthNameItUntilItIsBack() throws Exception {
+        create("{\"name\":\"orphan\"}");
+        Path entry = new BuildDirectories(List.of(builds)).entries().getFirst().path();
+        Path hidden = Files.move(entry, builds.resolve(".hidden"));
+        try {
+            assertEquals(
+                    BUNDLED,
+                    create("{\"name\":\"plain\"}").path("postgres_build").asText());
+
+            SQLException refused = assertThrows(SQLException.class, () -> sql("orphan", "SELECT 1"));
+
+            assertContains(refused.toString(), "build " + added + " is not installed");
+            awaitProblem(true);
+        } finally {
+            Files.move(hidden, entry);
+        }
+        awaitProblem(false);
+        assertEquals(202, dev.api().post(DATABASES + "/orphan/start", "{}").status());
+        assertEquals("1", sql("orphan", "SELECT 1"));
+    }
+
+    private static void awaitProblem(boolean present) {
+        Awaitility.await("the problem is present: " + present)
+                .atMost(Limits.HANG)
+                .until(() -> dev.api()
+                                .get("/v2/health")
+                                .body()
+                                .path("problems")
+                                .toString()
+                                .contains("lacks the PostgreSQL build " + added)
+                        == present);
+    }
+
+    @Test
+    void givenMicromamba_whenBuildsAreAddedAndListed_thenEachHasItsUse() throws Exception {
+        Path other = directory.resolve("other-builds");
+        Map<String, String> machine = Map.of(BuildDirectories.VARIABLE, other.toString());
+        String eighteen = InstalledTools.directory("postgres-18").toString();
+
+        succeed(machine, "postgres", "add");
+        succeed(machine, "postgres", "add", "--version", "18", eighteen);
+        Exit refused = run(machine, "postgres", "add", StockBuilds.programs(15).toString());
+
+        assertEquals(1, refused.code(), refused.output());
+        assertContains(refused.output(), "there is no PostgreSQL 17");
+        String listed = succeed(machine, "postgres", "list");
+        for (String row : List.of(
+                "17-icu78-lz4 +17\\.\\d+ +new databases +vector ",
+                "- +18\\.\\d+ +import ",
+                "bundled +17\\.\\d+ +its ")) {
+            assertTrue(listed.matches("(?s).*\n" + row + ".*"), listed);
+        }
+        for (String entry : List.of("conda-forge-17", "client-18")) {
+            assertTrue(Files.isExecutable(other.resolve(entry).resolve("bin/pg_dump")), entry);
+        }
+    }
+
+    private static void move(String database, String build) {
+        ApiClient.Answer answer = patch(database, build);
+        assertEquals(200, answer.status(), answer::toString);
+        JsonNode after = awaitReplaced(database);
+        assertEquals(build, after.path("postgres_build").asText(), after::toString);
+    }
+
+    /** A refusal that takes longer than the request is in {@code last_error}. */
+    private static String refusal(String database, String build) {
+        String before = buildOf(database);
+        ApiClient.Answer answer = patch(database, build);
+        JsonNode after = awaitReplaced(database);
+        assertEquals(before, after.path("postgres_build").asText());
+        return answer.status() == 409
+                ? answer.body().toString()
+                : after.path("last_error").asText();
+    }
+
+    private static ApiClient.Answer patch(String database, String build) {
+        return dev.api().call("PATCH", DATABASES + "/" + database, "{\"postgres_build\":\"" + build + "\"}");
+    }
+
+    private static JsonNode awaitReplaced(String database) {
+        return dev.api()
+                .awaitDatabase(
+                        "demo",
+                        database,
+                        Limits.HANG,
+                        view -> !view.path("restoring").asBoolean());
+    }
+
+    private static JsonNode create(String json) {
+        ApiClient.Answer answer = dev.api().post(DATABASES, json);
+        assertEquals(201, answer.status(), answer::toString);
+        return answer.body();
+    }
+
+    private static JsonNode describe(String database) {
+        return dev.api().database("demo", database);
+    }
+
+    private static String buildOf(String database) {
+        return describe(database).path("postgres_build").asText();
+    }
+
+    /** Returns the first value of the last result with rows. */
+    private static String sql(String database, String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            String value = "";
+            for (boolean rows = statement.execute(sql);
+                    rows || statement.getUpdateCount() >= 0;
+                    rows = statement.getMoreResults()) {
+                try (ResultSet result = statement.getResultSet()) {
+                    value = rows && result.next() ? result.getString(1) : value;
+                }
+            }
+            return value;
+        }
+    }
+
+    private static Exit run(Map<String, String> machine, String... words) throws IOException, InterruptedException {
+        return Exit.of(JavaProcess.start(
+                List.of(),
+                machine,
+                List.of("-XX:TieredStopAtLevel=1"),
+                Stream.of(words).toList()));
+    }
+
+    private static String succeed(Map<String, String> machine, String... words)
+            throws IOException, InterruptedException {
+        Exit exit = run(machine, words);
+        assertEquals(0, exit.code(), exit.output());
+        return exit.output();
+    }
+
+    private static void assertContains(String text, String part) {
+        assertTrue(text.contains(part), text);
+    }
+}

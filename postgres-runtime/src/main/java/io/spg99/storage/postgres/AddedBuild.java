@@ -1,0 +1,77 @@
+package io.spg99.storage.postgres;
+
+import io.spg99.storage.file.FileTree;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * An installation of PostgreSQL 17 that databases can run on.
+ *
+ * @param name    such as {@code 17-icu78-lz4}; installations with the same name sort and compress in the same way
+ * @param version such as {@code 17.10}
+ * @param home    has the programs in {@code bin}
+ */
+public record AddedBuild(String name, String version, Path home, Set<String> extensions) {
+
+    private static final String CONTROL = ".control";
+
+    /**
+     * @param user runs the servers
+     * @throws IOException if the platform cannot use what is in {@code directory}; the message says why
+     */
+    public static AddedBuild examine(Path directory, OsUser user) throws IOException {
+        Installation installation = Installation.find(directory, user);
+        Path root = installation.root();
+        Set<String> extensions = new TreeSet<>();
+        for (Path file : Installation.children(
+                root.resolve(installation.layout().shared()).resolve("extension"))) {
+            String name = file.getFileName().toString();
+            if (name.endsWith(CONTROL) && !name.contains("--")) {
+                extensions.add(name.substring(0, name.length() - CONTROL.length()));
+            }
+        }
+        Path home = root.resolve(installation.layout().programs()).resolve("..").normalize();
+        return new AddedBuild(installation.buildName(), installation.version(), home, extensions);
+    }
+
+    /**
+     * Creates a data directory with a copy of the programs, as a node will. Blocks for about a second.
+     *
+     * @throws IOException with the reason, if databases could not run on this build
+     */
+    public void requireWorking(OsUser user) throws IOException {
+        Path trial = Files.createTempDirectory("spg99-");
+        try {
+            Files.setPosixFilePermissions(trial, PosixFilePermissions.fromString("rwxr-xr-x"));
+            PostgresBinaries binaries = InstalledPostgres.open(home, trial, user);
+            if (!Files.readString(binaries.program("postgres"), StandardCharsets.ISO_8859_1)
+                    .contains("libssl.so")) {
+                throw new IOException("the PostgreSQL in " + home + " was built without TLS");
+            }
+            Path pgdata = user.createPrivateDirectory(trial.resolve("data"));
+            Programs.run(
+                    user,
+                    List.of(
+                            binaries.program("initdb").toString(),
+                            "--no-sync",
+                            "--auth=reject",
+                            "--locale=C",
+                            "--pgdata=" + pgdata),
+                    PostgresProcess.environment(),
+                    "",
+                    Duration.ofMinutes(2));
+            if (!PgControl.read(pgdata).hasDefaultBlockSizes()) {
+                throw new IOException("the PostgreSQL in " + home + " must be compiled with the default block sizes");
+            }
+        } finally {
+            FileTree.delete(trial);
+        }
+    }
+}

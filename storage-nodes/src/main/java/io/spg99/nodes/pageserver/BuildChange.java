@@ -1,0 +1,190 @@
+package io.spg99.nodes.pageserver;
+
+import static io.spg99.nodes.pageserver.SealStatements.column;
+import static io.spg99.nodes.pageserver.SealStatements.execute;
+
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.file.ClassPathText;
+import io.spg99.storage.history.SealRefusedException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * The SQL of a seal that moves a timeline to another PostgreSQL build. The seal's server already runs that build. This
+ * checks that it can read the database, and then adapts what depends on ICU.
+ */
+final class BuildChange {
+
+    private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 3";
+
+    /** The extension spg99 needs no files. An older version of another one works if the build can update it. */
+    private static final String MISSING_EXTENSIONS = """
+            SELECT extname || coalesce(' in version ' || CASE WHEN name IS NOT NULL THEN extversion END, '')
+            FROM pg_extension LEFT JOIN pg_available_extensions ON name = extname
+            WHERE extname <> 'spg99' AND CASE
+                WHEN name IS NULL THEN true
+                WHEN extversion = default_version THEN false
+                ELSE NOT EXISTS (SELECT FROM pg_extension_update_paths(extname)
+                                 WHERE source = extversion AND target = default_version AND path IS NOT NULL) END
+            ORDER BY extname""";
+
+    private static final String LACKS_LZ4 =
+            "SELECT name FROM pg_settings WHERE name = 'default_toast_compression' AND 'lz4' <> ALL (enumvals)";
+
+    private static final String LZ4_COLUMNS = """
+            SELECT format('%s.%I', attrelid::regclass, attname) FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+            WHERE attcompression = 'l' AND NOT attisdropped AND relkind IN ('r', 'm', 'p') AND relpersistence <> 't'
+            ORDER BY attrelid, attnum LIMIT 3""";
+
+    /** With default_toast_compression, any column can have such values. */
+    private static final String COMPRESSIBLE_TABLES = """
+            SELECT c.oid::regclass::text, relowner::regrole::text, rolsuper, relforcerowsecurity,
+                   string_agg(format('pg_column_compression(%I) = ''lz4''', attname), ' OR ')
+            FROM pg_class c JOIN pg_roles r ON r.oid = relowner JOIN pg_attribute ON attrelid = c.oid
+            WHERE relkind IN ('r', 'm') AND relispopulated AND relpersistence <> 't' AND attlen = -1 AND NOT attisdropped
+            GROUP BY 1, 2, 3, 4 ORDER BY 1""";
+
+    /** An index compresses long keys itself, also those that are not compressed in the table. */
+    private static final String COMPRESSIBLE_INDEXES = """
+            SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+            WHERE indexrelid >= 16384 AND indisvalid AND relkind = 'i' AND relpersistence <> 't'
+              AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen = -1)""";
+
+    /** ALTER COLLATION would need a statement for each of about 800 collations. */
+    private static final String REFRESH_COLLATIONS = """
+            UPDATE pg_collation SET collversion = pg_collation_actual_version(oid)
+            WHERE collprovider = 'i' AND collversion IS DISTINCT FROM pg_collation_actual_version(oid)""";
+
+    /** The classes of errors that a later attempt may not meet: connection, resources, operator, system. */
+    private static final Set<String> TRANSIENT = Set.of("08", "53", "57", "58");
+
+    private record Table(String name, String owner, boolean ofSuperuser, boolean forcesPolicies, String hasLz4) {}
+
+    private final Connection tenant;
+    private final String build;
+
+    private BuildChange(Connection tenant, String build) {
+        this.tenant = tenant;
+        this.build = build;
+    }
+
+    /**
+     * Blocks.
+     *
+     * @param limit for each statement
+     * @throws SealRefusedException if the database cannot run on this build
+     */
+    static void run(Path socket, String build, Duration limit) throws IOException {
+        try {
+            String database;
+            try (Connection agent = AgentSession.open(socket, limit)) {
+                database = column(agent, SealStatements.DATABASE).getFirst();
+                refuseIfAny(
+                        column(agent, PREPARED),
+                        "prepared transactions would block the rebuilding of indexes (%s): end them first");
+            }
+            try (Connection tenant = AgentSession.open(socket, database, "", limit)) {
+                new BuildChange(tenant, build).run();
+            }
+        } catch (SQLException e) {
+            String state = Objects.requireNonNullElse(e.getSQLState(), "08");
+            if (TRANSIENT.stream().anyMatch(state::startsWith)) {
+                throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
+            }
+            // The further lines can quote the tenant's data, which must not reach the journal.
+            throw new SealRefusedException(
+                    "a statement fails on the build %s: %s"
+                            .formatted(
+                                    build,
+                                    String.valueOf(e.getMessage())
+                                            .lines()
+                                            .findFirst()
+                                            .orElse(state)),
+                    false);
+        }
+    }
+
+    private void run() throws SQLException, SealRefusedException {
+        refuseIfAny(
+                column(tenant, MISSING_EXTENSIONS),
+                "the build " + build + " lacks extensions that the database uses (%s): drop them first");
+        Set<String> indexes = new LinkedHashSet<>();
+        if (!column(tenant, LACKS_LZ4).isEmpty()) {
+            refuseLz4();
+            indexes.addAll(column(tenant, COMPRESSIBLE_INDEXES));
+        }
+        indexes.addAll(column(tenant, ClassPathText.read(BuildChange.class, "icu-indexes.sql")));
+        execute(tenant, REFRESH_COLLATIONS);
+        for (String index : indexes) {
+            // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
+            execute(tenant, "REINDEX INDEX " + index);
+        }
+    }
+
+    private void refuseLz4() throws SQLException, SealRefusedException {
+        String lacks = "the build " + build + " lacks lz4, ";
+        refuseIfAny(
+                column(tenant, LZ4_COLUMNS),
+                lacks + "which columns use (%s): give them the compression pglz, and write their values again");
+        for (Table table : compressibleTables()) {
+            refuseIfAny(
+                    findLz4(table).stream().map(found -> table.name()).toList(),
+                    lacks + "with which values in %s are compressed: write them again with pglz");
+        }
+    }
+
+    private List<Table> compressibleTables() throws SQLException {
+        List<Table> tables = new ArrayList<>();
+        try (Statement statement = tenant.createStatement();
+                ResultSet rows = statement.executeQuery(COMPRESSIBLE_TABLES)) {
+            while (rows.next()) {
+                tables.add(new Table(
+                        rows.getString(1),
+                        rows.getString(2),
+                        rows.getBoolean(3),
+                        rows.getBoolean(4),
+                        rows.getString(5)));
+            }
+        }
+        return tables;
+    }
+
+    /**
+     * Returns a row if the table has such a value. Planning a query can call the functions in the table's indexes, so
+     * the query is a materialized view, which PostgreSQL refreshes with the rights of its owner.
+     */
+    private List<String> findLz4(Table table) throws SQLException {
+        String query = "SELECT 1 AS found FROM ONLY %s WHERE %s LIMIT 1".formatted(table.name(), table.hasLz4());
+        if (table.ofSuperuser()) {
+            return column(tenant, query);
+        }
+        execute(tenant, "BEGIN");
+        if (table.forcesPolicies()) {
+            execute(tenant, "ALTER TABLE " + table.name() + " NO FORCE ROW LEVEL SECURITY");
+        }
+        execute(tenant, "CREATE MATERIALIZED VIEW spg99.lz4_search AS " + query + " WITH NO DATA");
+        execute(tenant, "ALTER MATERIALIZED VIEW spg99.lz4_search OWNER TO " + table.owner());
+        // The owner may have revoked its own right to read.
+        execute(tenant, "GRANT SELECT ON " + table.name() + " TO " + table.owner());
+        execute(tenant, "REFRESH MATERIALIZED VIEW spg99.lz4_search");
+        List<String> found = column(tenant, "TABLE spg99.lz4_search");
+        execute(tenant, "ROLLBACK");
+        return found;
+    }
+
+    private static void refuseIfAny(List<String> names, String reason) throws SealRefusedException {
+        if (!names.isEmpty()) {
+            throw new SealRefusedException(reason.formatted(String.join(", ", names)), false);
+        }
+    }
+}

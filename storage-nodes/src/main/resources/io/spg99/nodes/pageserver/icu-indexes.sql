@@ -1,0 +1,16 @@
+-- The indexes whose order may depend on ICU. Rebuilding one too many only costs time, so this also selects those
+-- with functions and types of the tenant, which can use any collation inside.
+WITH icu AS (SELECT oid FROM pg_collation WHERE collprovider = 'i')
+SELECT indexrelid::regclass::text
+FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+WHERE indexrelid >= 16384 AND indisvalid AND c.relkind = 'i' AND c.relpersistence <> 't' AND (
+    indcollation::oid[] && ARRAY(SELECT oid FROM icu)
+    OR EXISTS (
+        SELECT FROM regexp_matches(concat(indexprs::text, indpred::text), ':(\w+) (\d+|\(o[ \d]+\))', 'g') AS field,
+            regexp_matches(field[2], '\d+', 'g') AS number
+        WHERE CASE WHEN field[1] ~* 'coll' THEN number[1]::oid IN (SELECT oid FROM icu)
+                   WHEN field[1] ~ '(funcid|type|typeid)$' THEN number[1]::oid >= 16384 END)
+    OR EXISTS (
+        SELECT FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid
+        WHERE a.attrelid = indrelid AND a.attnum = ANY (indkey::int2[]) AND t.oid >= 16384
+          AND (t.typtype IN ('c', 'd', 'm', 'r') OR t.typcategory = 'A')))

@@ -71,6 +71,20 @@ final class ImportApi implements Platform {
     }
 
     @Override
+    public long snapshotPosition() {
+        try {
+            String[] halves =
+                    call.api().get(name.path()).get("snapshot_lsn").text().split("/", -1);
+            return halves.length == 2 ? (Long.parseLong(halves[0], 16) << 32) + Long.parseLong(halves[1], 16) : 0;
+        } catch (Failure e) {
+            if (e.isTemporary()) {
+                return 0;
+            }
+            throw e;
+        }
+    }
+
+    @Override
     public Endpoint endpoint() {
         return Dsn.of(call).endpoint();
     }

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -129,6 +130,13 @@ public final class ClientPrograms {
     public void run(String program, Optional<Endpoint> server, List<String> arguments, Consumer<String> messages) {
         try (RunningProgram running = start(program, server, arguments, messages)) {
             running.await();
+        }
+    }
+
+    /** Runs pg_restore, which is stopped while {@code pause} holds. */
+    void restore(Endpoint target, List<String> arguments, BooleanSupplier pause) {
+        try (RunningProgram running = start("pg_restore", Optional.of(target), arguments, line -> {})) {
+            running.await(pause);
         }
     }
 

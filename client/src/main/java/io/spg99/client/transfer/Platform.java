@@ -22,6 +22,9 @@ public interface Platform {
     /** Deletes the database, and waits until it is gone. */
     void delete();
 
+    /** Returns the WAL position of the database's newest snapshot, or 0 if it is not known at the moment. */
+    long snapshotPosition();
+
     /** Returns the owner's login at the Gateway. */
     Endpoint endpoint();
 

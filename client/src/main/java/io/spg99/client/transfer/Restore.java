@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -66,12 +65,13 @@ public final class Restore {
      */
     public void run(Target target, Roles roles, long expectedBytes, Progress progress) {
         try (WorkDirectory lists = WorkDirectory.create(programs.environment());
+                Backlog backlog = new Backlog(target, progress);
                 Connection connection = target.connect()) {
             Set<Pass> passes = writeLists(lists.path());
             String objects = use(lists.path(), Pass.OBJECTS);
             progress.step("Creating the schema").during(() -> {
                 roles.create(target);
-                restore(target, objects, "--section=pre-data");
+                restore(target, backlog, objects, "--section=pre-data");
                 for (String statement : Sql.strings(connection, UNLOGGED)) {
                     Sql.execute(connection, statement);
                 }
@@ -80,7 +80,12 @@ public final class Restore {
             try (Gauge loaded = new Gauge(target::connect, own -> size(own) - empty)) {
                 progress.step("Loading rows and building indexes", expectedBytes, loaded)
                         .during(() -> restore(
-                                target, objects, "--section=data", "--section=post-data", "--jobs=" + options.jobs()));
+                                target,
+                                backlog,
+                                objects,
+                                "--section=data",
+                                "--section=post-data",
+                                "--jobs=" + options.jobs()));
             }
             progress.step("Applying privileges and refreshing materialized views")
                     .during(() -> {
@@ -92,7 +97,7 @@ public final class Restore {
                         }
                         roles.map(target, progress);
                         if (passes.contains(Pass.LAST)) {
-                            restore(target, use(lists.path(), Pass.LAST), "--no-owner");
+                            restore(target, backlog, use(lists.path(), Pass.LAST), "--no-owner");
                         }
                     });
         } catch (SQLException e) {
@@ -110,10 +115,10 @@ public final class Restore {
         return "--use-list=" + directory.resolve(pass.name());
     }
 
-    private void restore(Target target, String... selection) {
+    private void restore(Target target, Backlog backlog, String... selection) {
         List<String> arguments = new ArrayList<>(List.of(selection));
         arguments.addAll(List.of("--exit-on-error", "--no-tablespaces", archive.toString()));
-        programs.run("pg_restore", Optional.of(target.endpoint()), arguments, line -> {});
+        programs.restore(target.endpoint(), arguments, backlog);
     }
 
     /** Writes the IDs of each pass to a file, and returns the passes that have any. */

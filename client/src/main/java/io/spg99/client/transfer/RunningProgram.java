@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** One run of a program of PostgreSQL. The program does not outlive this object or this process. */
@@ -90,8 +91,13 @@ final class RunningProgram implements AutoCloseable {
 
     /** @throws TransferFailure with the program's error, if it fails */
     void await() {
+        await(() -> false);
+    }
+
+    /** The same, and the program is stopped while {@code pause} holds. */
+    void await(BooleanSupplier pause) {
         try {
-            int status = process.waitFor();
+            int status = Pauses.await(process, pause);
             String message = error.join();
             if (status != 0) {
                 throw new TransferFailure(

@@ -26,6 +26,7 @@ public final class ServerSource implements Source {
     private final DatabaseProperties properties;
     private final List<Table> tables;
     private final SourceCheck check;
+    private final boolean hasColumnVersions;
     private final List<Finding> findings = new ArrayList<>();
     private @Nullable ClientPrograms programs;
     private Optional<String> foreignSnapshot = Optional.empty();
@@ -51,6 +52,7 @@ public final class ServerSource implements Source {
             properties = DatabaseProperties.of(connection);
             tables = Table.all(connection, options);
             check = new SourceCheck(connection, options, roles);
+            hasColumnVersions = Sql.number(connection, ColumnVersions.ARE_STORED) > 0;
             findings.addAll(roles.findings());
             findings.addAll(settings.findings(connection));
         } catch (SQLException e) {
@@ -131,7 +133,13 @@ public final class ServerSource implements Source {
             reading = new Reading(
                     connection,
                     directory,
-                    new Background<>("cannot dump " + endpoint, () -> dump.run(snapshot, directory.path(), progress)),
+                    new Background<>("cannot dump " + endpoint, () -> {
+                        Path archive = dump.run(snapshot, directory.path(), progress);
+                        if (hasColumnVersions) {
+                            ColumnVersions.remove(archive.resolve("toc.dat"));
+                        }
+                        return archive;
+                    }),
                     new Background<>("cannot count the rows of " + endpoint, () -> RowCounts.of(connection, options)));
         } catch (SQLException e) {
             Sql.abort(connection);

@@ -134,6 +134,10 @@ public final class Target implements AutoCloseable {
         return endpoint.connect();
     }
 
+    long snapshotPosition() {
+        return platform.snapshotPosition();
+    }
+
     public String owner() {
         return endpoint.user();
     }

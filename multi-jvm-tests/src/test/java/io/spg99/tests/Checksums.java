@@ -1,8 +1,11 @@
 package io.spg99.tests;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +23,7 @@ public final class Checksums {
     private static final String SCHEMA = """
             WITH r AS (%s), s AS (SELECT * FROM pg_namespace n WHERE %s AND nspname <> 'public'),
             f AS (SELECT p.* FROM pg_proc p JOIN s ON s.oid = pronamespace
-                  WHERE NOT EXISTS (SELECT FROM pg_depend WHERE objid = p.oid AND deptype = 'e')),
+                  WHERE NOT EXISTS (SELECT FROM pg_depend WHERE objid = p.oid AND deptype IN ('e', 'i'))),
             acl (object, acl, owner) AS (
                 SELECT oid::regclass::text, relacl, relowner FROM r
                 UNION ALL SELECT r.oid::regclass || '.' || attname, attacl, relowner FROM r JOIN pg_attribute ON attrelid = r.oid
@@ -96,6 +99,18 @@ public final class Checksums {
         } finally {
             end(connection);
         }
+    }
+
+    /** Fails with the lines of {@link #schema} that only one of the databases has. */
+    public static void assertSameSchema(Connection source, Connection copy) throws SQLException {
+        List<String> missing = new ArrayList<>(schema(source));
+        List<String> unexpected = new ArrayList<>();
+        for (String line : schema(copy)) {
+            if (!missing.remove(line)) {
+                unexpected.add(line);
+            }
+        }
+        assertTrue(missing.isEmpty() && unexpected.isEmpty(), "missing: " + missing + "\nunexpected: " + unexpected);
     }
 
     private static Statement begin(Connection connection) throws SQLException {

@@ -94,7 +94,7 @@ class ImportIT {
         assertSameRows(source, database);
         try (Connection old = source.connect(database);
                 Connection copy = cli.connect(database)) {
-            assertEquals(String.join("\n", Checksums.schema(old)), String.join("\n", Checksums.schema(copy)));
+            Checksums.assertSameSchema(old, copy);
             assertEquals(
                     List.of("\"$user\", shop, \"Odd \"\"Names\"\"\", extensions", "north, 'east'", "77s", "A shop"),
                     FirstColumn.strings(copy, """
@@ -350,10 +350,13 @@ class ImportIT {
         }
         String shown = cli.run("db", "show", cli.name("lossy")).good().out();
         assertContains(shown, "failed (from 127.0.0.1:%d/lossy): the row counts differ".formatted(source.port()));
-        String events = dev.api().text("/v2/activity?limit=200");
+        String events = dev.api().get("/v2/activity?limit=100").body().toString();
         assertContains(events, "reportImport");
-        List<String> texts = new ArrayList<>(
-                List.of(outcome.toString(), shown, events, dev.api().text(path("lossy") + "/logs")));
+        List<String> texts = new ArrayList<>(List.of(
+                outcome.toString(),
+                shown,
+                events,
+                dev.api().get(path("lossy") + "/logs").body().toString()));
         try (Stream<Path> files = Files.list(dev.data().resolve("logs"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 texts.add(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));

@@ -144,6 +144,7 @@ class OpenApiTest {
                         "CreateNodeToken",
                         "CreateTenant",
                         "JoinNode",
+                        "ReportImport",
                         "RestoreDatabase",
                         "RotateCa",
                         "RotateMasterKey"),

@@ -1,0 +1,75 @@
+package io.spg99.client.transfer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What an import reads and changes in the output of pg_dump and pg_restore. */
+class ArchiveTest {
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            TABLE public PUBLICATION postgres                    | OBJECTS
+            EXTENSION - citext                                   | OBJECTS
+            ACL public TABLE item postgres                       | PRIVILEGES
+            DEFAULT ACL - DEFAULT PRIVILEGES FOR TABLES postgres | PRIVILEGES
+            MATERIALIZED VIEW DATA public revenue postgres       | LAST
+            COMMENT - EVENT TRIGGER on_ddl postgres              | LAST
+            ACL pg_catalog FUNCTION pg_stat_reset() postgres     | NEVER
+            PUBLICATION TABLE public orders item postgres        | NEVER
+            EXTENSION - neon                                     | NEVER
+            COMMENT - EXTENSION "uuid-ossp"                      | NEVER
+            """)
+    void eachEntryHasItsPass(String entry, Restore.Pass pass) {
+        assertEquals(pass, Restore.pass(entry, new ImportOptions(1, List.of(), List.of("uuid-ossp"))));
+    }
+
+    @Test
+    void aQuotedNameDoesNotEndAGrant() throws IOException {
+        BufferedReader script = new BufferedReader(new StringReader("""
+                \\restrict key
+                -- Name: TABLE "odd; Type: ACL
+                GRANT ALL ON TABLE "a;
+                -- ""b'" TO c;
+                RESET SESSION AUTHORIZATION;
+                """));
+
+        assertEquals("GRANT ALL ON TABLE \"a;\n-- \"\"b'\" TO c", Privileges.next(script));
+        assertEquals("RESET SESSION AUTHORIZATION", Privileges.next(script));
+        assertEquals("", Privileges.next(script));
+    }
+
+    @Test
+    void columnVersionsAreRemovedWithoutAChangeOfLength(@TempDir Path directory) throws IOException {
+        String before = "x".repeat(ColumnVersions.CHUNK - 10);
+        Path file = Files.writeString(
+                directory.resolve("toc.dat"),
+                before + "SET (pg_attver=123); SET (pg_attver=1, a=2); SET (a=2, pg_attver=1);");
+
+        ColumnVersions.remove(file);
+
+        assertEquals(
+                "RESET (pg_attver)  ; SET (             a=2); SET (a=2             );",
+                Files.readString(file).substring(before.length()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            search_path | "$user", Public,"a, ""b" | E'$user', E'public', E'a, "b'
+            search_path | ""                       | E''
+            DateStyle   | ISO, it's                | E'ISO, it''s'
+            """)
+    void aStoredSettingBecomesSql(String name, String value, String sql) {
+        assertEquals(sql, new StoredSettings.Setting(Optional.empty(), name, value).sqlValue());
+    }
+}

@@ -153,10 +153,13 @@ class RepairTest {
                         OWNER));
     }
 
+    /** The timelines that a test has made are left alone, because an ended writer may still be storing its last objects. */
     @AfterEach
     void restoreBucket() throws IOException {
-        FileTree.delete(bucket);
-        copy(timelines.root.resolve("intact"), bucket);
+        for (String directory : List.of("images", "timelines/" + main.id(), "timelines/" + branch.id())) {
+            FileTree.delete(bucket.resolve(directory));
+            copy(timelines.root.resolve("intact").resolve(directory), bucket.resolve(directory));
+        }
     }
 
     private static void copy(Path from, Path to) throws IOException {

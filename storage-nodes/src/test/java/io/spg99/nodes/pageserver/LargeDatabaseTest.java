@@ -210,7 +210,8 @@ class LargeDatabaseTest {
             assertTrue(least.ranges() < 300, least.toString());
             assertTrue(least.bytesRead() < 150L * 8 * Blocks.SIZE, least.toString());
             assertTrue(least.bytesWritten() < 150L * Blocks.SIZE, least.toString());
-            assertTrue(least.listed() <= 4, least.toString());
+            // The new layer, the run tables and their copy are listed before and after the manifest is stored.
+            assertTrue(least.listed() <= 2 * 3, least.toString());
         }
 
         /** Leaves a third in use of the first layers. */

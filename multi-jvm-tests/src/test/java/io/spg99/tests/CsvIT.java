@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** The API's streamed export and import, above all when something fails half-way. */
 @ExtendWith(SharedDev.class)
 @ResourceLock(SharedDev.LOCK)
+@Slow
 class CsvIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

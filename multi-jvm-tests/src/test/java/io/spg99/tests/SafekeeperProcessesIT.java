@@ -31,11 +31,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Three Safekeepers in processes of their own, beside a program that stops and dies; what only they can see goes wrong. */
 @Slow
-@Isolated
 class SafekeeperProcessesIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");

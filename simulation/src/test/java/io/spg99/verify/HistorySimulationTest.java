@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,6 +20,7 @@ class HistorySimulationTest {
     }
 
     @Test
+    @Slow
     void givenManySeeds_whenTasksCrashAtAnyRequest_thenTheRulesOfHistoryHold() {
         int seeds = Rounds.of(300, 10_000);
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.spg99.testing.rules.Slow;
 import io.spg99.verify.Coverage.Visited;
 import java.util.Arrays;
 import java.util.List;
@@ -24,6 +25,7 @@ class WalSimulationTest {
     }
 
     @Test
+    @Slow
     void givenManySeeds_whenEverythingGoesWrong_thenTheWalRulesHold() {
         Seeds.Result result = Seeds.WAL.run(1, SEEDS, done -> {});
 

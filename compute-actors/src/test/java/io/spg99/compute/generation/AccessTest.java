@@ -13,6 +13,7 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.safekeeper.WriterNames;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.Driver;
 
 /** Who gets in, as whom, and what they may do there. */
+@Slow
 class AccessTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

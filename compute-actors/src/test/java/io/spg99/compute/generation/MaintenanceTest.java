@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The VACUUM and ANALYZE that a generation runs before its database sleeps. */
+@Slow
 class MaintenanceTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.postgres.Door;
 import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.net.URI;
 import java.security.SecureRandom;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The catalog's PostgreSQL dies and comes back, while somebody logs in. */
+@Slow
 class CatalogAwayTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

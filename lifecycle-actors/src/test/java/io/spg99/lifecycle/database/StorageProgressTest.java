@@ -9,6 +9,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The last report of the WAL reaches the Pageserver that owns the timeline now. */
+@Slow
 class StorageProgressTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);

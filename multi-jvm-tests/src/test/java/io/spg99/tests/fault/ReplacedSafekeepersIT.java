@@ -20,11 +20,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Safekeepers are lost for good, one after the other, and empty ones at other addresses replace them. */
 @Slow
-@Isolated
 class ReplacedSafekeepersIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");

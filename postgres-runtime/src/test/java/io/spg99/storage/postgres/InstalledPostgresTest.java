@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries.Layout;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Installations are laid out here: of our own programs, or of scripts that say what a PostgreSQL would. */
+@Slow
 class InstalledPostgresTest {
 
     private static final Layout DEBIAN =

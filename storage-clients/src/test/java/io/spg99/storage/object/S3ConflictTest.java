@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * S3 answers 409 when two write one name at the same moment: neither need have succeeded. What the server says is played; only 412
  * says that the object is there.
  */
+@Slow
 class S3ConflictTest {
 
     @TempDir

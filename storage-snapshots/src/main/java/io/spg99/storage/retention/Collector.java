@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 
 /** Deletes the objects that no history, branch or running generation needs. Blocks. Any number may run at once. */
 public final class Collector {
@@ -89,7 +88,7 @@ public final class Collector {
                     objects,
                     StartHints.stale(
                             objects, timeline, needed.manifests().names().getLast()));
-            release(timeline, foreign(store, needed.objects()));
+            release(timeline, store.foreign(needed.objects()));
         }
         if (!needed.pinned().sealing().isEmpty()) {
             next.poll();
@@ -176,7 +175,7 @@ public final class Collector {
         if (!pinned.damaged()) {
             release(
                     timeline,
-                    foreign(new SnapshotStore(objects, timeline), pinned.pin().objects()));
+                    new SnapshotStore(objects, timeline).foreign(pinned.pin().objects()));
         }
         endSeals(timeline, pinned.sealing());
         return pinned;
@@ -233,13 +232,9 @@ public final class Collector {
             Pins.Pinned pinned = deleted.reclaim(timeline);
             return pinned.damaged()
                     ? Optional.empty()
-                    : Optional.of(foreign(store, pinned.pin().objects()));
+                    : Optional.of(store.foreign(pinned.pin().objects()));
         }
         Needed needed = snapshots.deleteLayers(store, new NextCollection(clock.millis(), grace));
-        return needed.isKnown() ? Optional.of(foreign(store, needed.objects())) : Optional.empty();
-    }
-
-    private static Set<String> foreign(SnapshotStore store, Set<String> keys) {
-        return keys.stream().filter(key -> !store.owns(key)).collect(Collectors.toSet());
+        return needed.isKnown() ? Optional.of(store.foreign(needed.objects())) : Optional.empty();
     }
 }

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -300,6 +301,11 @@ public final class SnapshotStore {
     /** Returns whether this is the key of a layer or run table of this timeline. */
     public boolean owns(String key) {
         return key.startsWith(layers());
+    }
+
+    /** Returns those of the keys that belong to other timelines. */
+    public Set<String> foreign(Set<String> keys) {
+        return keys.stream().filter(key -> !owns(key)).collect(Collectors.toSet());
     }
 
     Set<String> keys(List<Layer> layers, List<TableObject> tableObjects) {

@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Checks what ties a branch or a restored timeline to its source: the origin, and the pins on the shared layers. */
 final class AncestryCheck {
@@ -133,10 +132,6 @@ final class AncestryCheck {
         SnapshotRetention.Needed needed = new SnapshotRetention(Duration.ZERO, Pass.PARALLEL).needed(store);
         boolean known =
                 needed.isKnown() || (pins.isDeleted(child) && !needed.pinned().damaged());
-        return known
-                ? Optional.of(needed.objects().stream()
-                        .filter(key -> !store.owns(key))
-                        .collect(Collectors.toSet()))
-                : Optional.empty();
+        return known ? Optional.of(store.foreign(needed.objects())) : Optional.empty();
     }
 }

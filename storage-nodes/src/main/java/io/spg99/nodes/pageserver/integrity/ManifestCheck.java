@@ -104,18 +104,17 @@ final class ManifestCheck {
         String copy = store.copies() + name;
         Optional<String> ofOriginal = pass.check(original, ObjectFormats.MANIFEST);
         Optional<String> ofCopy = pass.check(copy, ObjectFormats.MANIFEST);
+        Effect ifLost = current && newest ? Effect.DATA : Effect.HISTORY;
         if (ofOriginal.isPresent() && ofCopy.isPresent()) {
             boolean replayable = hasOlder || new Pins(pass.bucket()).beginsOnImage(timeline.id());
-            Effect effect = replayable ? Effect.NONE : current && newest ? Effect.DATA : Effect.HISTORY;
+            Effect effect = replayable ? Effect.NONE : ifLost;
             pass.report(
                     Damage.of(original, Kind.MANIFEST, ofOriginal.get() + ", and it has no intact copy", effect),
                     tools -> new ManifestRepair(tools, timeline, name).run(newest, replayable));
         } else if (ofOriginal.isPresent()) {
             // Readers use the copy of a damaged manifest, but they do not look for that of a missing one.
             boolean hidden = ofOriginal.get().equals(ObjectFormats.MISSING) && !hasOlder;
-            Effect effect = !hidden || new Pins(pass.bucket()).beginsOnImage(timeline.id())
-                    ? Effect.NONE
-                    : current && newest ? Effect.DATA : Effect.HISTORY;
+            Effect effect = !hidden || new Pins(pass.bucket()).beginsOnImage(timeline.id()) ? Effect.NONE : ifLost;
             pass.report(
                     Damage.of(original, Kind.MANIFEST, ofOriginal.get(), effect),
                     tools -> tools.restore(original, copy));

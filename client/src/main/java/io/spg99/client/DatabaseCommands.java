@@ -81,6 +81,7 @@ final class DatabaseCommands {
                                 DatabaseCommands::scale))
                         .examples("acme/shop L2 --wait"),
                 importCommand(),
+                cutoverCommand(),
                 BranchCommands.branch(),
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
@@ -110,12 +111,24 @@ final class DatabaseCommands {
                                 "--from SOURCE",
                                 "A connection string; env:NAME or - reads it from a variable or the input.")
                         .option("--check", "Change nothing, and list what will not carry over.")
+                        .option("--follow", "Then follow the source until 'db cutover'. Run it again to see the lag.")
                         .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
                         .option("--exclude-schema LIST", "The schemas to leave out, with commas.")
                         .option("--exclude-extension LIST", "The extensions to leave out, with commas."))
                 .examples(
                         "acme/shop --from postgres://app@db.example.com/shop --check",
                         "acme/shop --from env:DATABASE_URL --size L2");
+    }
+
+    private static Command cutoverCommand() {
+        return Watch.always(Command.of(
+                                "db cutover",
+                                "TENANT/DB",
+                                "Finish 'db import --follow' once its source is quiet.",
+                                call -> FollowCommands.cutover(call))
+                        .option("--abort", "Give up instead: stop following, and clean the source.")
+                        .option("--from SOURCE", "Reach the source with this connection string, not the import's."))
+                .examples("acme/shop", "acme/shop --abort");
     }
 
     static Command settable(Command command) {
@@ -322,7 +335,12 @@ final class DatabaseCommands {
         String staying = branchesThatStay(call, database);
         call.confirm("Delete database %s on %s and all its data?%s"
                 .formatted(name, call.api().server().url(), staying.isEmpty() ? "" : " " + staying));
-        String force = call.has("--force") ? "true" : "";
+        if (!database.get(ImportApi.FIELD).isNull()) {
+            FollowCommands.beforeDeletion(call, database);
+        }
+        // The session that has cleaned the source may still count as a client.
+        boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
+        String force = call.has("--force") || following ? "true" : "";
         Json deleted = call.api().call("DELETE", Api.query(name.path(), "force", force), Json.NULL);
         if (Watch.wanted(call)) {
             Watch.gone(call, database);

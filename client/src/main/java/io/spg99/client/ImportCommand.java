@@ -28,6 +28,10 @@ final class ImportCommand {
     private ImportCommand() {}
 
     static void run(Call call) throws IOException {
+        if (call.has("--follow")) {
+            FollowCommands.follow(call);
+            return;
+        }
         ImportApi platform = new ImportApi(call);
         ImportOptions options = options(call);
         String from = from(call);
@@ -114,7 +118,7 @@ final class ImportCommand {
                 Duration.ofSeconds(1));
     }
 
-    private static void clearStatus(Caller caller) {
+    static void clearStatus(Caller caller) {
         if (caller.colours()) {
             caller.err().print(CLEAR_LINE);
             caller.err().flush();

@@ -172,6 +172,8 @@ class ClientIT {
         listed.removeAll(Set.of("timelines adopt", "timelines delete"));
         // This needs another server. ImportIT runs it.
         listed.remove("db import");
+        // FollowIT runs this one.
+        listed.remove("db cutover");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

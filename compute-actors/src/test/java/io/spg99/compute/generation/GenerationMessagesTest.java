@@ -125,7 +125,8 @@ class GenerationMessagesTest {
                                 new GenerationEvent.Login("reader", "SCRAM-SHA-256$4096:", Optional.empty()),
                                 new GenerationEvent.Login("other", "SCRAM-SHA-256$4096:", Optional.of(4_102_444_800L))),
                         LoginScope.range("a", Optional.of("z")),
-                        7),
+                        7,
+                        true),
                 new GenerationEvent.Logged(
                         4, List.of(new LogLine(Instant.ofEpochMilli(1), "ERROR", "42P01", 12, "no such \"table\""))),
                 new GenerationEvent.Executed(4, List.of(new StatementFigures(-5, "SELECT $1", 3, 1.5, 1, 3, 0, 9))),

@@ -90,6 +90,7 @@ class ShardedDatabasesTest {
                 new Database.Create(Samples.spec("db1"), replies.getRef()),
                 new Database.Describe(replies.getRef()),
                 new Database.Start(replies.getRef()),
+                new Database.Start(true, replies.getRef()),
                 new Database.Stop(replies.getRef()),
                 new Database.Change(Samples.TUNABLES, Optional.of(Profile.L2), replies.getRef()),
                 new Database.Scale(Profile.L3, replies.getRef()),

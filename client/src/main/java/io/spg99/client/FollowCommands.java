@@ -1,0 +1,147 @@
+package io.spg99.client;
+
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Import;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.ServerSource;
+import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.follow.Following;
+import io.spg99.client.transfer.follow.LiveSource;
+import io.spg99.client.transfer.follow.SourceObjects;
+import io.spg99.client.transfer.follow.TimedOut;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Optional;
+
+/** {@code spg99 db import --follow} and {@code spg99 db cutover}. Their declarations are in {@link DatabaseCommands}. */
+final class FollowCommands {
+
+    private FollowCommands() {}
+
+    static void follow(Call call) throws IOException {
+        Progress progress = ImportCommand.progress(call.caller());
+        try {
+            Json mark =
+                    call.api().find(call.database().path()).orElse(Json.NULL).get(ImportApi.FIELD);
+            if (mark.get("status").text().equals(Target.FOLLOWING) && !call.has("--check")) {
+                Optional<Endpoint> given = givenSource(call);
+                given.ifPresent(source -> requireSameSource(call, mark, source));
+                showLag(call, given, progress);
+            } else {
+                call.required("--from");
+                begin(call, givenSource(call).orElseThrow(), progress);
+            }
+        } finally {
+            ImportCommand.clearStatus(call.caller());
+        }
+    }
+
+    private static void begin(Call call, Endpoint endpoint, Progress progress) {
+        ImportOptions options = ImportCommand.options(call);
+        ServerSource server = new ServerSource(endpoint, options, call.caller().environment());
+        try (LiveSource source = new LiveSource(server, options, refusal(call, endpoint))) {
+            if (call.has("--check")) {
+                ImportCommand.printFindings(call, server.description(), Import.check(source));
+                return;
+            }
+            Import.Result result = source.begin(new ImportApi(call), progress);
+            progress.say(String.format(
+                    Locale.ROOT,
+                    "Copied %,d rows in %,d tables. Following goes on after this command ends.",
+                    result.rows(),
+                    result.tables()));
+        }
+        showLag(call, Optional.of(endpoint), progress);
+    }
+
+    private static void requireSameSource(Call call, Json mark, Endpoint source) {
+        if (!sourceOf(mark).equals(source.toString())) {
+            throw Failure.failed("%s is following %s, not %s".formatted(call.database(), sourceOf(mark), source));
+        }
+    }
+
+    private static void showLag(Call call, Optional<Endpoint> source, Progress progress) {
+        long lag = new Following(new ImportApi(call), source, progress).catchUp();
+        call.output()
+                .text(
+                        "%1$s is following its source. Lag: %2$s. To move, stop the application and run 'spg99 db cutover %1$s'."
+                                .formatted(call.database(), Progress.bytes(lag)),
+                        Json.object().with("status", Target.FOLLOWING).with("lag_bytes", lag));
+    }
+
+    /** Returns why the operator does not allow the source's address. */
+    private static Optional<String> refusal(Call call, Endpoint source) {
+        String host = source.parameters().getOrDefault("hostaddr", source.host());
+        Json verdict = call.api()
+                .find(Api.query("/v2/subscription-source", "host", host))
+                .orElseThrow(() -> Failure.failed(call.api().tooOld()));
+        return verdict.get("reason").isNull()
+                ? Optional.empty()
+                : Optional.of(verdict.get("reason").text());
+    }
+
+    private static Optional<Endpoint> givenSource(Call call) throws IOException {
+        if (!call.has("--from")) {
+            return Optional.empty();
+        }
+        String from = ImportCommand.from(call);
+        if (!Endpoint.isDsn(from)) {
+            throw Failure.wrongCall("only a server can be followed, so --from needs a connection string");
+        }
+        return Optional.of(Endpoint.parse(from, call.caller().environment()));
+    }
+
+    static void cutover(Call call) throws IOException {
+        Progress progress = ImportCommand.progress(call.caller());
+        Following following = new Following(new ImportApi(call), givenSource(call), progress);
+        if (call.has("--abort")) {
+            following.giveUp().ifPresent(remains -> {
+                throw Failure.failed("the import was given up. " + remains);
+            });
+            progress.say("The import was given up, and its source is clean. 'spg99 db delete %s' removes the copy."
+                    .formatted(call.database()));
+            return;
+        }
+        // A key that may not read the connection string must fail before the cutover, not after it.
+        Dsn dsn = Dsn.of(call);
+        try {
+            following.cutOver(call.patience());
+        } catch (TimedOut e) {
+            throw Failure.waitedInVain(String.valueOf(e.getMessage()));
+        } finally {
+            ImportCommand.clearStatus(call.caller());
+        }
+        call.output().text(dsn.uri(), Json.object().with("uri", dsn.uri()));
+    }
+
+    /** Cleans the source of a database that is about to be deleted, or says what remains there. */
+    static void beforeDeletion(Call call, Json database) {
+        Json mark = database.get(ImportApi.FIELD);
+        if (!mark.get("source").text().endsWith(LiveSource.SUFFIX)) {
+            return;
+        }
+        String remains = SourceObjects.of(database.get("id").text()).howToRemove(sourceOf(mark));
+        // A command that is running, or that has failed, cleans the source itself.
+        switch (mark.get("status").text()) {
+            case Target.FOLLOWING -> call.caller().say(giveUp(call, remains));
+            case "interrupted" -> call.caller().say(remains);
+            default -> {}
+        }
+    }
+
+    private static String giveUp(Call call, String remains) {
+        try {
+            return new Following(new ImportApi(call), Optional.empty(), ImportCommand.progress(call.caller()))
+                    .giveUp()
+                    .orElse("The import's replication slot and publication were removed from its source.");
+        } catch (Failure | TransferFailure e) {
+            return remains;
+        }
+    }
+
+    private static String sourceOf(Json mark) {
+        return mark.get("source").text().replace(LiveSource.SUFFIX, "");
+    }
+}

@@ -1,0 +1,26 @@
+package io.spg99.client.transfer.follow;
+
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/** @param began a reading of {@link System#nanoTime} */
+record Deadline(long began, Duration limit) {
+
+    static Deadline after(Duration limit) {
+        return new Deadline(System.nanoTime(), limit);
+    }
+
+    boolean hasPassed() {
+        return !left().isPositive();
+    }
+
+    void await() {
+        while (!hasPassed()) {
+            LockSupport.parkNanos(left().toNanos());
+        }
+    }
+
+    private Duration left() {
+        return limit.minusNanos(System.nanoTime() - began);
+    }
+}

@@ -1,0 +1,147 @@
+package io.spg99.client.transfer.follow;
+
+import io.spg99.client.transfer.AtExit;
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.Import;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Platform;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.RowCounts;
+import io.spg99.client.transfer.ServerSource;
+import io.spg99.client.transfer.Source;
+import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.TargetFacts;
+import io.spg99.client.transfer.TransferFailure;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** A server that is copied and then followed. */
+public final class LiveSource implements Source {
+
+    /** Ends the description of such a source, so that a later command knows that the import may have changed it. */
+    public static final String SUFFIX = " (--follow)";
+
+    private final ServerSource server;
+    private final Endpoint endpoint;
+    private final ImportOptions options;
+    private final List<Finding> findings;
+
+    /** @param refusal why the platform's operator does not allow the server's address */
+    public LiveSource(ServerSource server, ImportOptions options, Optional<String> refusal) {
+        this.server = server;
+        this.endpoint = server.endpoint();
+        this.options = options;
+        this.findings = FollowCheck.run(endpoint, options, refusal);
+    }
+
+    @Override
+    public String description() {
+        return server.description() + SUFFIX;
+    }
+
+    @Override
+    public List<Finding> check(TargetFacts facts) {
+        return Stream.concat(server.check(facts).stream(), findings.stream()).toList();
+    }
+
+    @Override
+    public Optional<RowCounts> copyInto(Target target, Progress progress) {
+        return server.copyInto(target, progress);
+    }
+
+    /** Creates the database, copies the source into it, and returns when it follows. A failure cleans the source. */
+    public Import.Result begin(Platform platform, Progress progress) {
+        Import.requirePossible(this, platform, progress);
+        Optional<SourceObjects> replaced = platform.find().map(database -> SourceObjects.of(database.id()));
+        try (Target target = Target.create(platform, description(), progress)) {
+            SourceObjects objects = SourceObjects.of(target.id());
+            try {
+                probe(target, objects);
+                replaced.flatMap(earlier -> earlier.remove(endpoint)).ifPresent(progress::say);
+                return copyOrClean(target, objects, progress);
+            } catch (RuntimeException e) {
+                target.fail(String.valueOf(e.getMessage()));
+                progress.say(("The import has failed, so %1$s stays closed to applications. Run the command again to"
+                                + " start over, or remove the database with 'spg99 db delete %1$s'.")
+                        .formatted(target.name()));
+                throw e;
+            }
+        }
+    }
+
+    private void probe(Target target, SourceObjects objects) {
+        try (Subscription subscription = new Subscription(target.endpoint(), objects)) {
+            subscription.probe(endpoint);
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot use " + target.name(), e);
+        }
+    }
+
+    private Import.Result copyOrClean(Target target, SourceObjects objects, Progress progress) {
+        Runnable clean = () -> {
+            if (!target.status().equals(Target.FOLLOWING)) {
+                progress.say(objects.remove(endpoint).orElse("The import has left nothing at " + endpoint + "."));
+            }
+        };
+        AtExit interrupted = new AtExit(clean);
+        try {
+            return copyAndSubscribe(target, objects, progress);
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot follow " + endpoint, e);
+        } finally {
+            server.close();
+            clean.run();
+            interrupted.close();
+        }
+    }
+
+    /** The publication must be older than the slot, because the slot sees the catalogs as they were at each change. */
+    private Import.Result copyAndSubscribe(Target target, SourceObjects objects, Progress progress)
+            throws SQLException {
+        Schema schema;
+        List<String> tables;
+        try (Connection source = endpoint.connect()) {
+            schema = Schema.of(source, options);
+            tables = FollowCheck.relations(source, options, FollowCheck.PUBLISHED);
+            progress.step("Creating the publication").during(() -> objects.publish(source, tables));
+        }
+        try (StartingPoint start = new StartingPoint(endpoint, objects)) {
+            progress.step("Waiting for the source's open transactions")
+                    .during(() -> server.useSnapshot(start.create()));
+            server.prepare(progress);
+            start.releaseSnapshot();
+            Import.Result result = Import.copy(this, target, options, progress);
+            try (Connection source = endpoint.connect();
+                    Subscription subscription = new Subscription(target.endpoint(), objects)) {
+                List<String> changes = schema.changes(Schema.of(source, options));
+                if (!changes.isEmpty()) {
+                    throw new TransferFailure(
+                            "the schema at the source has changed during the copy: " + Finding.some(changes));
+                }
+                start.keep(source);
+                subscription.create(endpoint, options.excludedSchemas(), schema, tables.size());
+                markFollowing(target, subscription);
+            }
+            return result;
+        }
+    }
+
+    /** An enabled subscription would keep the database of a failed import awake. */
+    private static void markFollowing(Target target, Subscription subscription) throws SQLException {
+        try {
+            target.following();
+        } catch (RuntimeException e) {
+            subscription.disable();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}

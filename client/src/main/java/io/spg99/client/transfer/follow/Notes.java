@@ -1,0 +1,73 @@
+package io.spg99.client.transfer.follow;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.TransferFailure;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * What later commands must know of an import. It is stored as the subscription's comment, so that they can run on any
+ * machine. After the header, each line has a kind and its URL-encoded values.
+ */
+record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspensions) {
+
+    private static final String HEADER = "spg99 db import --follow, version 1";
+
+    /** The two statements that turn something off while the database follows, and on again at the cutover. */
+    record Suspension(String off, String on) {}
+
+    Notes {
+        excludedSchemas = List.copyOf(excludedSchemas);
+        suspensions = List.copyOf(suspensions);
+    }
+
+    ImportOptions options() {
+        return new ImportOptions(1, excludedSchemas, List.of());
+    }
+
+    String text() {
+        List<String> lines = new ArrayList<>(List.of(HEADER));
+        excludedSchemas.forEach(name -> lines.add(line("exclude", name)));
+        new TreeMap<>(schema.hashes()).forEach((object, hash) -> lines.add(line("object", object, hash)));
+        suspensions.forEach(suspension -> lines.add(line("suspend", suspension.off(), suspension.on())));
+        return String.join("\n", lines);
+    }
+
+    private static String line(String... words) {
+        return Arrays.stream(words).map(word -> URLEncoder.encode(word, UTF_8)).collect(Collectors.joining(" "));
+    }
+
+    static Notes parse(String text) {
+        if (!text.lines().findFirst().orElse("").equals(HEADER)) {
+            throw unreadable();
+        }
+        List<String> excluded = new ArrayList<>();
+        Map<String, String> hashes = new HashMap<>();
+        List<Suspension> suspensions = new ArrayList<>();
+        for (String line : text.lines().skip(1).toList()) {
+            List<String> words = Arrays.stream(line.split(" ", -1))
+                    .map(word -> URLDecoder.decode(word, UTF_8))
+                    .toList();
+            switch (words.getFirst() + "/" + words.size()) {
+                case "exclude/2" -> excluded.add(words.get(1));
+                case "object/3" -> hashes.put(words.get(1), words.get(2));
+                case "suspend/3" -> suspensions.add(new Suspension(words.get(1), words.get(2)));
+                default -> throw unreadable();
+            }
+        }
+        return new Notes(excluded, new Schema(hashes), suspensions);
+    }
+
+    private static TransferFailure unreadable() {
+        return new TransferFailure("the subscription's comment was changed, or written by a newer spg99");
+    }
+}

@@ -1,0 +1,79 @@
+package io.spg99.client.transfer.follow;
+
+import io.spg99.client.transfer.Background;
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Sql;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The moment at which the copy ends and the stream of changes begins: a replication slot with its snapshot. The slot is
+ * temporary until the copy has succeeded, so a command that is killed leaves no slot that would fill the source's disk.
+ */
+final class StartingPoint implements AutoCloseable {
+
+    /** A firewall may drop a connection that is silent for a few minutes. */
+    private static final Duration PING = Duration.ofSeconds(30);
+
+    private final Connection connection;
+    private final String name;
+    private @Nullable Background<Boolean> pings;
+
+    StartingPoint(Endpoint source, SourceObjects objects) {
+        this.connection = connect(source);
+        this.name = objects.name();
+    }
+
+    static Connection connect(Endpoint source) {
+        return source.connect(
+                Map.of("replication", "database", "preferQueryMode", "simple", "assumeMinServerVersion", "10"));
+    }
+
+    /** Waits for the source's running transactions. The snapshot is valid until {@link #releaseSnapshot}. */
+    String create() throws SQLException {
+        Sql.execute(
+                connection,
+                "SELECT pg_catalog.set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name IN"
+                        + " ('idle_in_transaction_session_timeout', 'idle_session_timeout', 'transaction_timeout',"
+                        + " 'statement_timeout', 'lock_timeout')");
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(
+                        "CREATE_REPLICATION_SLOT " + temporaryName() + " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT")) {
+            row.next();
+            return row.getString("snapshot_name");
+        }
+    }
+
+    /** The next command on the connection ends the snapshot. */
+    void releaseSnapshot() {
+        pings = new Background<>("cannot keep the replication slot", () -> {
+            while (!connection.isClosed()) {
+                Sql.execute(connection, "SELECT 1");
+                Thread.sleep(PING);
+            }
+            return true;
+        });
+    }
+
+    /** Creates the lasting slot at the same position. */
+    void keep(Connection source) throws SQLException {
+        Sql.strings(source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", temporaryName(), name);
+    }
+
+    private String temporaryName() {
+        return name + "_copy";
+    }
+
+    @Override
+    public void close() throws SQLException {
+        connection.abort(Runnable::run);
+        if (pings != null) {
+            pings.close();
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.spg99.client.transfer.follow;
+
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.follow.Notes.Suspension;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The subscription of an import, in the database that follows. */
+final class Subscription implements AutoCloseable {
+
+    /**
+     * A worker cannot write to a table whose policies apply to its owner. A trigger that fires for a worker has fired at
+     * the source already, and its changes arrive by replication.
+     */
+    private static final String SUSPENSIONS = """
+            SELECT format('ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY', oid::regclass),
+                   format('ALTER TABLE ONLY %s FORCE ROW LEVEL SECURITY', oid::regclass)
+            FROM pg_class WHERE relkind = 'r' AND relforcerowsecurity AND pg_has_role(relowner, 'USAGE')
+            UNION ALL
+            SELECT format('ALTER TABLE ONLY %s DISABLE TRIGGER %I', c.oid::regclass, tgname),
+                   format('ALTER TABLE ONLY %s ENABLE %s TRIGGER %I', c.oid::regclass,
+                       CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, tgname)
+            FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid
+            WHERE relkind = 'r' AND tgenabled IN ('A', 'R') AND NOT tgisinternal AND pg_has_role(relowner, 'USAGE')""";
+
+    private final Connection connection;
+    private final String name;
+
+    Subscription(Endpoint target, SourceObjects objects) {
+        this.connection = target.connect();
+        this.name = objects.name();
+    }
+
+    /** Returns a session in the database that follows. */
+    Connection connection() {
+        return connection;
+    }
+
+    /** Checks that the platform can log in to the source. It changes nothing on either side. */
+    void probe(Endpoint source) {
+        try {
+            begin();
+            Sql.execute(connection, creation(source, "enabled = false"));
+            connection.rollback();
+            connection.setAutoCommit(true);
+        } catch (SQLException e) {
+            throw TransferFailure.of("nothing was changed at " + source + ", because the platform cannot use it", e);
+        }
+    }
+
+    /** Begins to follow from the slot, which must exist. */
+    void create(Endpoint source, List<String> excludedSchemas, Schema schema, int tables) throws SQLException {
+        Notes notes = new Notes(
+                excludedSchemas,
+                schema,
+                Sql.list(connection, SUSPENSIONS, row -> new Suspension(row.getString(1), row.getString(2))));
+        begin();
+        executeAll(notes.suspensions().stream().map(Suspension::off).toList());
+        Sql.execute(connection, creation(source, "enabled = true"));
+        Sql.execute(connection, "COMMENT ON SUBSCRIPTION " + name + " IS " + Sql.literal(notes.text()));
+        if (Sql.number(connection, "SELECT count(*) FROM pg_subscription_rel") != tables) {
+            throw new TransferFailure("the platform does not find the publication's tables at " + source
+                    + ": that address must name the same server for the platform as for this machine");
+        }
+        commit();
+    }
+
+    private String creation(Endpoint source, String option) {
+        return "CREATE SUBSCRIPTION %s CONNECTION %s PUBLICATION %s WITH (create_slot = false, copy_data = false, %s)"
+                .formatted(name, Sql.literal(conninfo(source)), name, option);
+    }
+
+    /** The source's sessions get the subscription's name as their application name. */
+    private static String conninfo(Endpoint source) {
+        Map<String, String> parameters = new TreeMap<>(source.parameters());
+        parameters.remove("application_name");
+        parameters.remove("sslrootcert");
+        if ("system".equals(source.parameters().get("sslrootcert"))) {
+            parameters.put("sslrootcert", "system");
+        }
+        String password = source.password().orElse("").replace("\\", "\\\\").replace("'", "\\'");
+        return new Endpoint(parameters).conninfo() + " password='" + password + "'";
+    }
+
+    boolean exists() throws SQLException {
+        return !column("subname").isEmpty();
+    }
+
+    /** Returns the source with its password. It is empty without a subscription, and after a recovery. */
+    Optional<Endpoint> source() throws SQLException {
+        begin();
+        // PostgreSQL hides this column even from the subscription's owner.
+        Sql.execute(connection, "SET LOCAL ROLE pg_read_all_data");
+        List<String> found = column("subconninfo");
+        commit();
+        return found.stream().filter(text -> !text.isEmpty()).findFirst().map(text -> Endpoint.parse(text, Map.of()));
+    }
+
+    Notes notes() throws SQLException {
+        return Notes.parse(String.join("", column("coalesce(obj_description(oid, 'pg_subscription'), '')")));
+    }
+
+    /** Stops following, and turns on what was suspended. */
+    void pause(Notes notes) throws SQLException {
+        List<String> statements = new ArrayList<>(List.of(alter("DISABLE")));
+        notes.suspensions().forEach(suspension -> statements.add(suspension.on()));
+        inTransaction(statements);
+    }
+
+    /** Undoes the pause of a cutover that was interrupted. */
+    void resume(Notes notes) throws SQLException {
+        if (column("subenabled::text").contains("false")) {
+            List<String> statements = new ArrayList<>(List.of(alter("ENABLE")));
+            notes.suspensions().forEach(suspension -> statements.add(suspension.off()));
+            inTransaction(statements);
+        }
+    }
+
+    void disable() throws SQLException {
+        if (column("subenabled::text").contains("true")) {
+            inTransaction(List.of(alter("DISABLE")));
+        }
+    }
+
+    /** Does not connect to the source. The subscription must be disabled. */
+    void drop() throws SQLException {
+        if (exists()) {
+            inTransaction(List.of(alter("SET (slot_name = NONE)"), "DROP SUBSCRIPTION " + name));
+        }
+    }
+
+    private String alter(String change) {
+        return "ALTER SUBSCRIPTION " + name + " " + change;
+    }
+
+    private List<String> column(String expression) throws SQLException {
+        return Sql.strings(connection, "SELECT " + expression + " FROM pg_subscription WHERE subname = ?", name);
+    }
+
+    private void inTransaction(List<String> statements) throws SQLException {
+        begin();
+        executeAll(statements);
+        commit();
+    }
+
+    /** The database's event triggers must not see these statements. */
+    private void begin() throws SQLException {
+        connection.setAutoCommit(false);
+        Sql.execute(connection, "SET LOCAL session_replication_role = replica");
+    }
+
+    private void commit() throws SQLException {
+        connection.commit();
+        connection.setAutoCommit(true);
+    }
+
+    private void executeAll(List<String> statements) throws SQLException {
+        for (String statement : statements) {
+            Sql.execute(connection, statement);
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        connection.close();
+    }
+}

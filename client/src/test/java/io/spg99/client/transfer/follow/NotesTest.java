@@ -1,0 +1,43 @@
+package io.spg99.client.transfer.follow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.spg99.client.transfer.TransferFailure;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A later release must be able to finish an import that this one has begun. */
+class NotesTest {
+
+    private static final String GOLDEN = """
+            spg99 db import --follow, version 1
+            exclude two%0Alines
+            object table+public.%22%C3%A9%22 0123456789abcdef
+            suspend turn+off turn+on""";
+
+    @Test
+    void givenNotes_thenTheirTextStaysTheSame() {
+        Notes notes = new Notes(
+                List.of("two\nlines"),
+                new Schema(Map.of("table public.\"é\"", "0123456789abcdef")),
+                List.of(new Notes.Suspension("turn off", "turn on")));
+        assertEquals(GOLDEN, notes.text());
+        assertEquals(notes, Notes.parse(GOLDEN));
+    }
+
+    @Test
+    void givenAnotherComment_thenItIsRefused() {
+        assertThrows(TransferFailure.class, () -> Notes.parse(""));
+        assertThrows(TransferFailure.class, () -> Notes.parse(GOLDEN + "\nunknown kind"));
+    }
+
+    @Test
+    void givenTwoSchemas_thenEachDifferenceIsNamed() {
+        Schema before = new Schema(Map.of("table a", "1", "table b", "1", "table c", "1"));
+        Schema after = new Schema(Map.of("table a", "1", "table b", "2", "index d", "1"));
+        assertEquals(
+                List.of("index d was created", "table b was altered", "table c was dropped"), before.changes(after));
+    }
+}

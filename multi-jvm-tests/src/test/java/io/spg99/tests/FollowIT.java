@@ -1,0 +1,258 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.PostgresProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** {@code spg99 db import --follow} and {@code spg99 db cutover}. */
+@Slow
+@ExtendWith(SharedDev.class)
+@ResourceLock(SharedDev.LOCK)
+class FollowIT {
+
+    private static final String NAME = "followed";
+
+    /** A serial column, policies that apply to the owner, and a trigger that would fire again for a worker. */
+    private static final String ORDERS = """
+            CREATE TABLE "Orders" (id bigserial PRIMARY KEY, twice bigint GENERATED ALWAYS AS (id * 2) STORED);
+            CREATE TABLE audit (id bigint PRIMARY KEY) PARTITION BY RANGE (id);
+            CREATE TABLE audit_all PARTITION OF audit DEFAULT;
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN INSERT INTO public.audit VALUES (NEW.id); RETURN NEW; END';
+            CREATE TRIGGER note AFTER INSERT ON "Orders" FOR EACH ROW EXECUTE FUNCTION note();
+            ALTER TABLE "Orders" ENABLE ALWAYS TRIGGER note, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+            CREATE POLICY everyone ON "Orders" USING (true);
+            CREATE SEQUENCE unused START 7""";
+
+    private static final String LEFT_AT_SOURCE = "SELECT slot_name FROM pg_replication_slots"
+            + " WHERE database = current_database() UNION ALL SELECT pubname FROM pg_publication";
+
+    private final DevProcess dev;
+    private final Cli cli;
+    private final List<Process> programs = new ArrayList<>();
+    private String user = "postgres";
+
+    FollowIT(DevProcess dev) throws IOException {
+        this.dev = dev;
+        this.cli = new Cli(dev);
+    }
+
+    @AfterEach
+    void cleanUp() {
+        programs.forEach(Process::destroyForcibly);
+        cli.delete(NAME);
+    }
+
+    @Test
+    void givenWritesAndFaults_whenTheCutoverEnds_thenNothingIsMissingOrDoubled_andTheSourceIsClean() throws Exception {
+        try (SourceServer source = SourceServer.start(15, "wal_level=logical");
+                Ledger ledger = new Ledger(
+                                "jdbc:postgresql://127.0.0.1:%d/%s".formatted(source.port(), NAME),
+                                "postgres",
+                                SourceServer.PASSWORD)
+                        .thinking(Duration.ofMillis(100))) {
+            source.createDatabase(NAME, "");
+            source.execute(NAME, ORDERS);
+            ledger.createTable();
+            assertEquals(0, pgbench(source, "--initialize").waitFor());
+            source.execute(NAME, "DELETE FROM pgbench_accounts WHERE aid > 5000");
+
+            assertFailure(follow(source, NAME), "no replica identity", "public.ledger, public.pgbench_history");
+            assertEquals(List.of(), leftAt(source, NAME));
+            source.execute(
+                    NAME,
+                    "ALTER TABLE ledger REPLICA IDENTITY FULL; ALTER TABLE pgbench_history REPLICA IDENTITY FULL");
+
+            ledger.start(2);
+            Process load = load(source);
+            assertContains(follow(source, NAME).good().out(), "is following", "Lag: ");
+            assertThrows(SQLException.class, () -> cli.connect(NAME), "applications stay out until the cutover");
+
+            String id = cli.show(NAME).get("id").asText();
+            ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), id))
+                    .orElseThrow()
+                    .destroyForcibly();
+            awaitFollowing(source);
+            dev.api().post("/v2/tenants/%s/dbs/%s/scale".formatted(dev.get("tenant"), NAME), "{\"profile\":\"L2\"}");
+            await(
+                    "another profile",
+                    () -> cli.show(NAME).get("current_profile").asText().equals("L2"));
+            awaitFollowing(source);
+            assertTrue(load.isAlive());
+            source.restart();
+            load = load(source);
+            awaitFollowing(source);
+
+            assertEquals(5, cutover("--timeout", "1s").await().exitCode(), "the source is not quiet");
+            // A cutover that is interrupted at its last step leaves the subscription disabled.
+            try (Connection copy = cli.connectAsImport(NAME);
+                    Statement statement = copy.createStatement()) {
+                statement.execute("ALTER SUBSCRIPTION " + FirstColumn.text(copy, "SELECT subname FROM pg_subscription")
+                        + " DISABLE");
+            }
+            Cli.Running cutover = cutover();
+            await("the cutover waits", () -> Files.readString(cutover.err()).contains("until the source is quiet"));
+            // An open transaction keeps the source from counting as quiet while the other writers end.
+            try (Connection last = source.connect(NAME);
+                    Statement statement = last.createStatement()) {
+                last.setAutoCommit(false);
+                statement.execute("INSERT INTO \"Orders\" DEFAULT VALUES");
+                assertTrue(load.isAlive());
+                load.destroy();
+                ledger.stop();
+                Awaitility.await().during(Duration.ofSeconds(1)).until(cutover.process()::isAlive);
+                last.commit();
+            }
+            Cli.Outcome moved = cutover.await().good();
+
+            assertEquals(cli.run("dsn", cli.name(NAME)).good().out(), moved.out());
+            assertEquals(List.of(), leftAt(source, NAME));
+            assertMoved(source);
+            ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())
+                    .verify();
+            assertFalse(Files.readString(dev.data().resolve("logs/spg99.log")).contains(SourceServer.PASSWORD));
+        }
+    }
+
+    private void assertMoved(SourceServer source) throws SQLException {
+        try (Connection old = source.connect(NAME);
+                Connection copy = cli.connect(NAME)) {
+            assertEquals(Checksums.of(old), Checksums.of(copy));
+            assertEquals(Checksums.schema(old), Checksums.schema(copy));
+            assertEquals(0, FirstColumn.number(copy, "SELECT count(oid) FROM pg_subscription"));
+            assertEquals(7, FirstColumn.number(copy, "SELECT nextval('unused')"));
+            assertEquals(
+                    FirstColumn.number(old, "SELECT max(id) + 1 FROM \"Orders\""),
+                    FirstColumn.number(copy, "INSERT INTO \"Orders\" DEFAULT VALUES RETURNING id"));
+            assertEquals(
+                    List.of("A true"),
+                    FirstColumn.strings(
+                            copy,
+                            "SELECT tgenabled::text || ' ' || relforcerowsecurity FROM pg_trigger"
+                                    + " JOIN pg_class c ON c.oid = tgrelid WHERE tgname = 'note'"));
+        }
+    }
+
+    @Test
+    void givenAChangeOfSchema_thenTheCutoverRefuses_andEachWayOfGivingUpCleansTheSource() throws Exception {
+        SourceServer source = SourceServer.shared(18);
+        String database = "given_up";
+        source.execute("postgres", "CREATE USER mover PASSWORD '" + SourceServer.PASSWORD + "'");
+        source.createDatabase(database, "OWNER mover");
+        source.execute(
+                database, "SET ROLE mover; CREATE TABLE item (n int PRIMARY KEY); CREATE UNLOGGED TABLE cache (n int)");
+        user = "mover";
+        assertFailure(follow(source, database), "The role needs REPLICATION");
+        assertContains(
+                dev.api().get("/v2/subscription-source?host=192.0.2.1").body().toString(),
+                "spg99.compute.subscription-sources");
+        source.execute(database, "ALTER ROLE mover REPLICATION");
+        assertContains(follow(source, database).good().err(), "unlogged tables are not followed");
+
+        source.execute(database, "ALTER TABLE item ADD note text; INSERT INTO item VALUES (1, 'new')");
+        assertFailure(follow(source, database), "schema at the source has changed", "table public.item was altered");
+        assertFailure(cutover().await(), "table public.item was altered", "--abort");
+        cutover("--abort").await().good();
+        assertEquals(List.of(), leftAt(source, database));
+        assertEquals("failed", cli.show(NAME).get("import").get("status").asText());
+
+        // This row breaks its constraint only in the new database, so the copy fails.
+        source.execute(database, "ALTER TABLE item ADD CONSTRAINT there CHECK (current_database() = 'given_up')");
+        assertFailure(follow(source, database), "there", "has left nothing at");
+        assertEquals(List.of(), leftAt(source, database));
+
+        source.execute(database, "ALTER TABLE item DROP CONSTRAINT there");
+        follow(source, database).good();
+        assertEquals(2, leftAt(source, database).size());
+        cli.run("db", "delete", cli.name(NAME), "--yes", "--wait").good();
+        assertEquals(List.of(), leftAt(source, database));
+    }
+
+    private Cli.Outcome follow(SourceServer source, String database) throws IOException, InterruptedException {
+        return cli.run(
+                Map.of("SPG99_POSTGRES_BUILDS", source.builds()),
+                "db",
+                "import",
+                cli.name(NAME),
+                "--from",
+                source.dsn(database).replace("//postgres:", "//" + user + ":"),
+                "--follow");
+    }
+
+    private Cli.Running cutover(String... options) throws IOException {
+        Cli.Running running = cli.start(
+                Map.of(),
+                Stream.concat(Stream.of("db", "cutover", cli.name(NAME)), Stream.of(options))
+                        .toArray(String[]::new));
+        programs.add(running.process());
+        return running;
+    }
+
+    private Process load(SourceServer source) throws IOException {
+        return pgbench(source, "--no-vacuum", "--rate=20", "--time=3600");
+    }
+
+    private Process pgbench(SourceServer source, String... options) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(source.program("pgbench").toString())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+        builder.command().addAll(List.of(options));
+        builder.command().add(source.dsn(NAME));
+        programs.add(builder.start());
+        return programs.getLast();
+    }
+
+    /** Waits until a row that is written now has been confirmed. It does not connect to the database that follows. */
+    private static void awaitFollowing(SourceServer source) throws SQLException {
+        try (Connection connection = source.connect(NAME)) {
+            String position = FirstColumn.text(
+                    connection, "INSERT INTO \"Orders\" DEFAULT VALUES RETURNING pg_current_wal_insert_lsn()");
+            String confirmed =
+                    "SELECT count(*) FROM pg_replication_slots WHERE confirmed_flush_lsn > '" + position + "'";
+            await("the database follows", () -> FirstColumn.number(connection, confirmed) == 1);
+        }
+    }
+
+    private static List<String> leftAt(SourceServer source, String database) throws SQLException {
+        try (Connection connection = source.connect(database)) {
+            return FirstColumn.strings(connection, LEFT_AT_SOURCE);
+        }
+    }
+
+    private static void assertFailure(Cli.Outcome outcome, String... parts) {
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        assertContains(outcome.err(), parts);
+    }
+
+    private static void assertContains(String text, String... parts) {
+        for (String part : parts) {
+            assertTrue(text.contains(part), () -> part + " is not in:\n" + text);
+        }
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what).atMost(Limits.HANG).until(condition);
+    }
+}

@@ -1,10 +1,12 @@
 package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.InstalledPackage;
@@ -30,6 +32,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
@@ -135,6 +138,30 @@ class PackageIT {
         assertHasTheTools(launcher, root.resolve("usr/lib/spg99"));
     }
 
+    @Test
+    @LongRunning
+    @Tag("share-10")
+    void givenTheFullPackages_whenThePlatformRuns_thenNewDatabasesHavePgvector() throws Exception {
+        Path out = directory.resolve("full");
+        Path script = Path.of("../distribution/build.sh").toAbsolutePath();
+        Exit built = Exit.of(
+                new ProcessBuilder("sh", script.toString(), version(), "2026-01-01T00:00:00Z", out.toString(), "full")
+                        .redirectErrorStream(true)
+                        .start());
+        assertEquals(0, built.code(), built.output());
+        assertFalse(children(out).stream().anyMatch(file -> file.toString().endsWith("_all.deb")));
+        run("tar", "-xzf", out.resolve("spg99-" + version() + ".tar.gz").toString(), "-C", directory.toString());
+        Path home = directory.resolve("spg99-" + version());
+        String licences = Files.readString(home.resolve("postgres/conda-forge-17/licenses/PACKAGES.txt"));
+        assertTrue(licences.contains("pgvector"), licences);
+
+        assertRunsTheMainJob(home.resolve("spg99").toString(), "CREATE EXTENSION vector");
+    }
+
+    private static String version() throws IOException {
+        return String.valueOf(made(".tar.gz").getFileName()).replaceFirst("spg99-(.*?)(-image-.*)?\\.tar\\.gz", "$1");
+    }
+
     private Path extractDebiansPackage() throws Exception {
         assumeTrue(Program.succeeds("dpkg-deb", "--version"), "dpkg-deb is not installed");
         Path root = directory.resolve("root");
@@ -163,7 +190,7 @@ class PackageIT {
     }
 
     /** A database is created, written, put to sleep, and woken by a connection. */
-    private void assertRunsTheMainJob(String launcher) throws Exception {
+    private void assertRunsTheMainJob(String launcher, String... moreStatements) throws Exception {
         Process launched = command(
                         launcher,
                         "dev",
@@ -180,6 +207,9 @@ class PackageIT {
             try (Connection connection = DriverManager.getConnection(dev.jdbcUrl("shop"), dev.user(), dev.password());
                     Statement statement = connection.createStatement()) {
                 statement.execute("CREATE TABLE item AS SELECT generate_series(1, 1000) AS id");
+                for (String sql : moreStatements) {
+                    statement.execute(sql);
+                }
             }
             dev.api().stop("demo", "shop");
             assertEquals("500500", query(dev, "SELECT sum(id) FROM item"));

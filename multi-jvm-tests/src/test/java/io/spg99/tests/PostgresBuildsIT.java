@@ -14,6 +14,7 @@ import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.JavaProcess;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,6 +175,18 @@ class PostgresBuildsIT {
     }
 
     @Test
+    void givenWhatASealWouldDisturb_whenTheDatabaseShallMove_thenThatIsRefused() throws Exception {
+        create("{\"name\":\"busy\"}");
+        sql("busy", "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'open'");
+        assertContains(refusal("busy", BUNDLED), "prepared transactions would block the rebuilding of indexes (open)");
+        sql("busy", "ROLLBACK PREPARED 'open'");
+        sql("busy", """
+                CREATE SUBSCRIPTION feed CONNECTION 'host=127.0.0.1 port=%d dbname=d user=u password=p'
+                PUBLICATION p WITH (connect = false)""".formatted(ReservedPorts.next()));
+        assertContains(refusal("busy", BUNDLED), "subscriptions (feed)");
+    }
+
+    @Test
     void givenANewDatabase_whenItIsBranchedRestoredAndRecovered_thenItKeepsTheAddedBuild() throws Exception {
         assertEquals(
                 added, create("{\"name\":\"search\"}").path("postgres_build").asText());
@@ -210,6 +223,9 @@ class PostgresBuildsIT {
     @Test
     void givenARemovedBuild_whenItsDatabaseIsUsed_thenTheErrorAndHealthNameItUntilItIsBack() throws Exception {
         create("{\"name\":\"orphan\"}");
+        create("{\"name\":\"rescued\"}");
+        sql("rescued", "CREATE TABLE t AS SELECT 7 AS x");
+        dev.api().stop("demo", "rescued");
         Path entry = new BuildDirectories(List.of(builds)).entries().getFirst().path();
         Path hidden = Files.move(entry, builds.resolve(".hidden"));
         try {
@@ -221,6 +237,8 @@ class PostgresBuildsIT {
 
             assertContains(refused.toString(), "build " + added + " is not installed");
             awaitProblem(true);
+            move("rescued", BUNDLED);
+            assertEquals("7", sql("rescued", "SELECT x FROM t"), "a move needs only the new build");
         } finally {
             Files.move(hidden, entry);
         }

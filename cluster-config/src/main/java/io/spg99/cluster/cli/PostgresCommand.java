@@ -87,7 +87,8 @@ final class PostgresCommand {
                 : installer().install(postgis);
         out.printf("""
                 Added the build %s (PostgreSQL %s). New databases run on it, and a running platform needs no restart.
-                Existing databases keep their build. This moves one:
+                Databases that already have this build see new extensions at their next start.
+                Other databases keep their build. This moves one:
                   spg99 db set TENANT/DB --postgres-build %s
                 """, build.name(), build.version(), build.name());
         return 0;

@@ -12,6 +12,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -67,6 +69,12 @@ class GoldenEventsTest {
                     Samples.EVENTS.stream().filter(kind::isInstance).findFirst().orElseThrow());
         }
         check(state, ".restored");
+    }
+
+    @Test
+    void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
+        Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
+        check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");
     }
 
     private static void check(Object value, String variant) throws Exception {

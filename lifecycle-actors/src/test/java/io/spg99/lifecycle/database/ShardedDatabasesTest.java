@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.spg99.compute.generation.GenerationHost;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -29,6 +30,7 @@ import java.lang.reflect.Constructor;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -150,6 +152,14 @@ class ShardedDatabasesTest {
                 new Database.Locate(Moment.NOW, asker),
                 new Database.ShowHistory(Optional.of(lsn), 5, asker),
                 new Database.Restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
+                new NodeState(
+                        "db1",
+                        KIT.<GenerationHost.Request>createTestProbe().getRef(),
+                        true,
+                        1,
+                        Set.of(),
+                        Set.of(),
+                        Set.of("bundled")),
                 new HistoryReply.Located(Samples.SOURCE),
                 new HistoryReply.Shown(history),
                 new HistoryReply.Outside(Samples.AT, "0/1", Samples.AT, "0/2"),

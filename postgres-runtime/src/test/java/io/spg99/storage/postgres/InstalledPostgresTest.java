@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +99,35 @@ class InstalledPostgresTest {
         assertNotEquals(before.home(), after.home());
         assertTrue(Files.exists(after.extensions().resolve("vector.control")));
         assertFalse(Files.exists(before.home()));
+    }
+
+    @Test
+    void givenDebiansBuildIsAddedWhileANodeRuns_whenItGetsAnExtension_thenRunningServersKeepTheirFiles()
+            throws Exception {
+        layOut(DEBIAN, "17.12");
+        AddedBuild debian = AddedBuild.examine(home, platform.user());
+        Path directory = platform.directory("builds");
+        try (PostgresBuilds builds = new PostgresBuilds(
+                platform.binaries(),
+                platform::binaries,
+                new BuildDirectories(List.of(directory)),
+                own,
+                platform.user())) {
+            assertThrows(MissingBuildException.class, () -> builds.named(debian.name()));
+            assertEquals(Set.of(debian.name()), builds.missing());
+
+            Files.createSymbolicLink(directory.resolve("debian"), debian.home());
+            Path broken = Files.createSymbolicLink(directory.resolve("broken"), home.resolve("nowhere"));
+            Files.createSymbolicLink(directory.resolve("client-18"), home.resolve("nowhere"));
+            PostgresBinaries before = builds.named(debian.name());
+            Files.writeString(home.resolve("share/postgresql/17/extension/vector.control"), "default_version = '1'\n");
+
+            assertEquals(Optional.of(debian.name()), builds.forNewDatabases());
+            assertTrue(Files.exists(builds.named(debian.name()).extensions().resolve("vector.control")));
+            assertTrue(Files.exists(before.program("postgres")));
+            assertEquals(Set.of(), builds.missing());
+            assertEquals(Set.of(broken), builds.unusable().keySet());
+        }
     }
 
     @Test

@@ -27,6 +27,10 @@ final class BuildChange {
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 3";
 
+    /** Every seal detaches subscriptions from their sources. */
+    private static final String SUBSCRIPTIONS =
+            "SELECT subname FROM pg_subscription WHERE subconninfo <> '' ORDER BY subname LIMIT 3";
+
     /** The extension spg99 needs no files. An older version of another one works if the build can update it. */
     private static final String MISSING_EXTENSIONS = """
             SELECT extname || coalesce(' in version ' || CASE WHEN name IS NOT NULL THEN extversion END, '')
@@ -92,6 +96,9 @@ final class BuildChange {
                 refuseIfAny(
                         column(agent, PREPARED),
                         "prepared transactions would block the rebuilding of indexes (%s): end them first");
+                refuseIfAny(
+                        column(agent, SUBSCRIPTIONS),
+                        "a move would end the database's subscriptions (%s): drop them first");
             }
             try (Connection tenant = AgentSession.open(socket, database, "", limit)) {
                 new BuildChange(tenant, build).run();

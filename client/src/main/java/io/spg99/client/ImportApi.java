@@ -2,7 +2,10 @@ package io.spg99.client;
 
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Platform;
+import io.spg99.client.transfer.Target;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 
 /** Makes the API calls of an import, for the database that the command's first argument names. */
 final class ImportApi implements Platform {
@@ -12,6 +15,9 @@ final class ImportApi implements Platform {
 
     /** Below the API's limit. The end of a longer description has the name of the database or the file. */
     private static final int SOURCE_LENGTH = 150;
+
+    private static final Duration REPORT_LIMIT = Duration.ofMinutes(2);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     private final Call call;
     private final DatabaseName name;
@@ -93,7 +99,23 @@ final class ImportApi implements Platform {
     public void report(String databaseId, String status, Optional<String> error) {
         Json body = Json.object().with("database_id", databaseId).with("status", status);
         error.ifPresent(text -> body.with("error", text));
-        String path = name.path() + "/import-status";
+        // A restart of the control node must not waste a finished copy. The other reports may get lost.
+        boolean needed = !status.equals(Target.RUNNING) && !status.equals(Target.FAILED);
+        long end = System.nanoTime() + (needed ? REPORT_LIMIT.toNanos() : 0);
+        while (true) {
+            try {
+                put(name.path() + "/import-status", body);
+                return;
+            } catch (Failure e) {
+                if (!e.isTemporary() || System.nanoTime() - end >= 0) {
+                    throw e;
+                }
+                LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+            }
+        }
+    }
+
+    private void put(String path, Json body) {
         Api.Answer answer = call.api().send("PUT", path, body.line());
         if (!answer.good()) {
             throw call.api().failure(path, answer);

@@ -86,6 +86,14 @@ class ImportIT {
         SourceServer source = SourceServer.shared(version);
         String database = "rich" + version;
         RichSchema.create(source, database);
+        source.execute(database, """
+                DROP SCHEMA public; CREATE SCHEMA public; GRANT ALL ON SCHEMA public TO PUBLIC;
+                CREATE MATERIALIZED VIEW public.all_notes AS SELECT body FROM shop.note;
+                CREATE ROLE shop_auditor CREATEROLE VALID UNTIL '2100-01-01 UTC' IN ROLE pg_read_all_data;
+                CREATE EXTENSION postgres_fdw SCHEMA extensions;
+                CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'elsewhere.invalid');
+                CREATE USER MAPPING FOR shop_staff SERVER elsewhere OPTIONS (user 'staff');
+                CREATE FOREIGN TABLE shop.remote (id integer) SERVER elsewhere""");
 
         Cli.Outcome outcome = start(source, database).await().good();
 
@@ -106,6 +114,10 @@ class ImportIT {
                     SELECT relname FROM pg_class WHERE relnamespace = 'shop'::regnamespace AND reltuples < 0
                         AND relkind IN ('r', 'p', 'm')
                     UNION ALL SELECT rolname FROM pg_roles WHERE rolname IN ('postgres', 'supabase_admin', 'rds_superuser')"""));
+            assertEquals("t t 2100", FirstColumn.text(copy, """
+                    SELECT concat_ws(' ', rolcreaterole, pg_has_role(oid, 'pg_read_all_data', 'USAGE'),
+                        extract(year FROM rolvaliduntil AT TIME ZONE 'UTC'))
+                    FROM pg_roles WHERE rolname = 'shop_auditor'"""));
             assertEquals(1015, FirstColumn.number(copy, "SELECT nextval('ticket')"));
         }
         assertReaderWorks(database);

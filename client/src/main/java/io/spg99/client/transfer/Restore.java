@@ -27,7 +27,7 @@ public final class Restore {
         PRIVILEGES,
         /**
          * A materialized view is refreshed with its owner's rights, so it waits for the mapping of roles. Only the
-         * database's owner can own an event trigger, and the trigger must not see the import's statements.
+         * database's owner can own an event trigger.
          */
         LAST,
         NEVER
@@ -47,6 +47,14 @@ public final class Restore {
             SELECT format('ALTER %s %s SET LOGGED', CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass)
             FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') AND pg_has_role(relowner, 'USAGE')
             ORDER BY relkind DESC""";
+
+    /**
+     * The tables whose policies would stop the refresh of a materialized view that a superuser has owned. There are none
+     * if another role owns such a view, because that role must not get rows that its policies hide.
+     */
+    private static final String FORCED = """
+            SELECT oid::regclass::text FROM pg_class WHERE relforcerowsecurity AND pg_has_role(relowner, 'USAGE')
+            AND (SELECT bool_and(pg_get_userbyid(relowner) = current_user) FROM pg_class WHERE relkind = 'm')""";
 
     private final ClientPrograms programs;
     private final Path archive;
@@ -97,13 +105,26 @@ public final class Restore {
                         }
                         roles.map(target, progress);
                         if (passes.contains(Pass.LAST)) {
-                            restore(target, backlog, use(lists.path(), Pass.LAST), "--no-owner");
+                            List<String> forced = Sql.strings(connection, FORCED);
+ force(connection, forced, "NO FORCE");
+ restore(target, backlog, use(lists.path(), Pass.LAST), "--no-owner", "--jobs=" + options.jobs());
+ force(connection, forced, "FORCE");
                         }
                     });
         } catch (SQLException e) {
             throw TransferFailure.of("cannot restore into " + target.name(), e);
         } catch (IOException e) {
             throw new TransferFailure("cannot write the lists for pg_restore: " + e.getMessage());
+        }
+    }
+
+    private static void force(Connection connection, List<String> tables, String action) throws SQLException {
+        for (String table : tables) {
+            // The setting keeps the database's event triggers from firing.
+            Sql.execute(
+                    connection,
+                    "SET session_replication_role = replica; ALTER TABLE ONLY %s %s ROW LEVEL SECURITY"
+                            .formatted(table, action));
         }
     }
 

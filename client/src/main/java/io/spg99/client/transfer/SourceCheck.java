@@ -53,7 +53,7 @@ final class SourceCheck {
     private static final String COLLATIONS = """
             SELECT DISTINCT l.collname FROM pg_depend d JOIN pg_collation l ON l.oid = d.refobjid,
                 pg_identify_object(d.classid, d.objid, d.objsubid) o LEFT JOIN pg_namespace n ON quote_ident(n.nspname) = o.schema
-            WHERE d.refclassid = 'pg_collation'::regclass AND l.collnamespace = 'pg_catalog'::regnamespace
+            WHERE d.classid <> 0 AND d.refclassid = 'pg_collation'::regclass AND l.collnamespace = 'pg_catalog'::regnamespace
                 AND (n.oid IS NULL OR :copied)""";
 
     /** The column with the locale of ICU or of the built-in provider has had two names. */
@@ -142,6 +142,12 @@ final class SourceCheck {
                     "Databases here run PostgreSQL 17, which lacks what these tables use",
                     "Change them at the source."));
         }
+        findings.addAll(Finding.about(
+                relations("c.relrowsecurity AND c.relforcerowsecurity"),
+                NOTE,
+                "role",
+                "The owner is not a superuser, so the policies of these tables apply to it too",
+                "If it must see all rows, add a policy for it."));
         findings.addAll(Finding.about(
                 relations("c.relkind = 'f'"),
                 NOTE,

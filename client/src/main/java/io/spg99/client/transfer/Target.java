@@ -157,7 +157,9 @@ public final class Target implements AutoCloseable {
     /** Records why the import has failed. It throws nothing, because the mark stays in any case. */
     public synchronized void fail(String reason) {
         status = FAILED;
-        tryToReport(FAILED, Optional.of(reason.substring(0, Math.min(reason.length(), ERROR_LENGTH))));
+        // The details of an error can quote rows, and a key that may not read rows can read the mark.
+        String shown = reason.replaceFirst("(?s) (DETAIL:|CONTEXT:|Command was:).*", "");
+        tryToReport(FAILED, Optional.of(shown.substring(0, Math.min(shown.length(), ERROR_LENGTH))));
     }
 
     private void tryToReport(String reported, Optional<String> error) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.TimeZone;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.postgresql.Driver;
@@ -179,6 +180,11 @@ public final class Endpoint {
         try {
             return Objects.requireNonNull(new Driver().connect(url, properties));
         } catch (SQLException e) {
+            // The driver always sends this machine's time zone, which the server may not know. Every server knows GMT.
+            if (String.valueOf(e.getMessage()).contains("TimeZone") && !TimeZone.getDefault().getID().equals("GMT")) {
+                TimeZone.setDefault(TimeZone.getTimeZone("GMT"));
+                return connect(more);
+            }
             throw TransferFailure.of("cannot connect to " + this, e);
         }
     }

@@ -181,7 +181,8 @@ public final class Endpoint {
             return Objects.requireNonNull(new Driver().connect(url, properties));
         } catch (SQLException e) {
             // The driver always sends this machine's time zone, which the server may not know. Every server knows GMT.
-            if (String.valueOf(e.getMessage()).contains("TimeZone") && !TimeZone.getDefault().getID().equals("GMT")) {
+            if (String.valueOf(e.getMessage()).contains("TimeZone")
+                    && !TimeZone.getDefault().getID().equals("GMT")) {
                 TimeZone.setDefault(TimeZone.getTimeZone("GMT"));
                 return connect(more);
             }

@@ -106,9 +106,14 @@ public final class Restore {
                         roles.map(target, progress);
                         if (passes.contains(Pass.LAST)) {
                             List<String> forced = Sql.strings(connection, FORCED);
- force(connection, forced, "NO FORCE");
- restore(target, backlog, use(lists.path(), Pass.LAST), "--no-owner", "--jobs=" + options.jobs());
- force(connection, forced, "FORCE");
+                            force(connection, forced, "NO FORCE");
+                            restore(
+                                    target,
+                                    backlog,
+                                    use(lists.path(), Pass.LAST),
+                                    "--no-owner",
+                                    "--jobs=" + options.jobs());
+                            force(connection, forced, "FORCE");
                         }
                     });
         } catch (SQLException e) {

@@ -193,8 +193,9 @@ public final class Roles {
         try (Connection connection = target.connect()) {
             List<String> staying = new RoleMapping(connection, target.owner()).replace(replaced);
             if (!staying.isEmpty()) {
-                progress.say("These roles stay without a login, because privileges or other objects name them, and the owner"
-                        + " inherits from them: " + Finding.some(staying) + ".");
+                progress.say(
+                        "These roles stay without a login, because privileges or other objects name them, and the owner"
+                                + " inherits from them: " + Finding.some(staying) + ".");
             }
         } catch (SQLException e) {
             throw TransferFailure.of("cannot give the objects of the source's administrators to the owner", e);

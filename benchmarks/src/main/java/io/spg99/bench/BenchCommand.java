@@ -23,6 +23,7 @@ import picocli.CommandLine.Spec;
             CrashBench.class,
             FailoverBench.class,
             IdleBench.class,
+            ImportBench.class,
             LargeBench.class,
             ReadBench.class,
             RedoBench.class,

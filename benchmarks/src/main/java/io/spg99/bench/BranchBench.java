@@ -20,8 +20,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,7 +35,6 @@ import picocli.CommandLine.Spec;
 final class BranchBench extends Benchmark {
 
     private static final int SMALL_MEGABYTES = 10;
-    private static final Pattern SIZE = Pattern.compile("(?i)([1-9]\\d{0,4}) ?MB|([1-9]\\d?) ?GB");
 
     private enum Row {
         SLEEPING,
@@ -144,11 +141,7 @@ final class BranchBench extends Benchmark {
     }
 
     private int largeMegabytes() {
-        Matcher parts = SIZE.matcher(size);
-        if (!parts.matches()) {
-            throw new ParameterException(spec.commandLine(), "--size must be like 500MB or 5GB, and below 100GB.");
-        }
-        return parts.group(1) == null ? Integer.parseInt(parts.group(2)) * 1000 : Integer.parseInt(parts.group(1));
+        return PgBenchTables.megabytes(spec, size);
     }
 
     @Override
@@ -210,8 +203,7 @@ final class BranchBench extends Benchmark {
     }
 
     private Contest contest(Path directory, int megabytes) throws Exception {
-        int accounts =
-                Math.toIntExact((long) megabytes * PgBenchTables.ROWS_PER_SCALE / PgBenchTables.MEGABYTES_PER_SCALE);
+        int accounts = PgBenchTables.accounts(megabytes);
         Optional<StockParent> stock = Optional.empty();
         if (comparesCopies()) {
             stock = Optional.of(keep(new StockParent(directory.resolve("stock-" + megabytes), accounts)));

@@ -6,8 +6,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.SplittableRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 
 /** pgbench's tables with random text in the accounts. pgbench's own filler is blank and compresses to almost nothing. */
 final class PgBenchTables {
@@ -22,7 +26,22 @@ final class PgBenchTables {
 
     private static final int COPY_BYTES = 1 << 16;
 
+    private static final Pattern SIZE = Pattern.compile("(?i)([1-9]\\d{0,4}) ?MB|([1-9]\\d?) ?GB");
+
     private PgBenchTables() {}
+
+    /** Reads the value of the option {@code --size}. */
+    static int megabytes(CommandSpec command, String size) {
+        Matcher parts = SIZE.matcher(size);
+        if (!parts.matches()) {
+            throw new ParameterException(command.commandLine(), "--size must be like 500MB or 5GB, and below 100GB.");
+        }
+        return parts.group(1) == null ? Integer.parseInt(parts.group(2)) * 1000 : Integer.parseInt(parts.group(1));
+    }
+
+    static int accounts(int megabytes) {
+        return Math.toIntExact((long) megabytes * ROWS_PER_SCALE / MEGABYTES_PER_SCALE);
+    }
 
     static int scale(int accounts) {
         return Math.ceilDiv(accounts, ROWS_PER_SCALE);

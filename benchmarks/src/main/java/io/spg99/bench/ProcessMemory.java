@@ -15,15 +15,24 @@ final class ProcessMemory {
     static double megabytes(Collection<Long> pids) throws IOException {
         long kilobytes = 0;
         for (long pid : pids) {
-            kilobytes += kilobytes(pid);
+            kilobytes += kilobytes(pid, "smaps_rollup", "Pss:");
         }
         return kilobytes / 1024.0;
     }
 
-    private static long kilobytes(long pid) throws IOException {
+    /** Counts shared pages in full, and costs far less than {@link #megabytes}. */
+    static double residentMegabytes(Collection<Long> pids) throws IOException {
+        long kilobytes = 0;
+        for (long pid : pids) {
+            kilobytes += kilobytes(pid, "status", "VmRSS:");
+        }
+        return kilobytes / 1024.0;
+    }
+
+    private static long kilobytes(long pid, String file, String field) throws IOException {
         try {
-            return Files.readAllLines(Path.of("/proc/" + pid + "/smaps_rollup")).stream()
-                    .filter(line -> line.startsWith("Pss:"))
+            return Files.readAllLines(Path.of("/proc/" + pid, file)).stream()
+                    .filter(line -> line.startsWith(field))
                     .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                     .sum();
         } catch (NoSuchFileException e) {

@@ -52,7 +52,7 @@ public final class ProcessOutput {
      *
      * @throws IllegalStateException with all it printed, if it does not within {@code limit}; it is killed then
      */
-    void await(String words, Duration limit) {
+    public void await(String words, Duration limit) {
         lock.lock();
         try {
             long left = limit.toNanos();

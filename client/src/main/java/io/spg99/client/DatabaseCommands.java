@@ -82,6 +82,7 @@ final class DatabaseCommands {
                         .examples("acme/shop L2 --wait"),
                 importCommand(),
                 cutoverCommand(),
+                exportCommand(),
                 BranchCommands.branch(),
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
@@ -107,9 +108,7 @@ final class DatabaseCommands {
                                 "TENANT/DB",
                                 "Copy a PostgreSQL database into a new database.",
                                 call -> ImportCommand.run(call))
-                        .option(
-                                "--from SOURCE",
-                                "A connection string; env:NAME or - reads it from a variable or the input.")
+                        .option("--from SOURCE", "A dump file or a connection string; env:NAME or - reads the string.")
                         .option("--check", "Change nothing, and list what will not carry over.")
                         .option("--follow", "Then follow the source until 'db cutover'. Run it again to see the lag.")
                         .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
@@ -117,7 +116,20 @@ final class DatabaseCommands {
                         .option("--exclude-extension LIST", "The extensions to leave out, with commas."))
                 .examples(
                         "acme/shop --from postgres://app@db.example.com/shop --check",
-                        "acme/shop --from env:DATABASE_URL --size L2");
+                        "acme/shop --from env:DATABASE_URL --size L2",
+                        "acme/shop --from shop.sql.gz");
+    }
+
+    static Command exportCommand() {
+        return Watch.always(Command.of(
+                                "db export",
+                                "TENANT/DB FILE",
+                                "Write a dump of a database, as it is now or was earlier.",
+                                call -> ExportCommand.run(call))
+                        .option("--at MOMENT", "The moment to dump: " + BranchCommands.MOMENT + " (default: now).")
+                        .option("--force", "Replace FILE if it exists.")
+                        .option("--size PROFILE", "The size of the temporary branch that is dumped (default: L1)."))
+                .examples("acme/shop shop.dump", "acme/shop before.dump --at '2h ago'");
     }
 
     private static Command cutoverCommand() {

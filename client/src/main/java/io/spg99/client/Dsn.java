@@ -41,11 +41,10 @@ record Dsn(
 
     /** @throws Failure if there is no such database */
     static Dsn of(Call call) {
-        return of(call, Optional.empty());
+        return of(call, call.database(), Optional.empty());
     }
 
-    private static Dsn of(Call call, Optional<GatewayList> gateways) {
-        DatabaseName name = call.database();
+    static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
         // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
         boolean branch = !call.api().get(name.path()).get("parent").isNull();
         Json credentials =
@@ -99,7 +98,7 @@ record Dsn(
                     + " and put the Gateways behind one name");
         }
         Json credentials = call.api().get(call.database().path() + "/credentials");
-        Dsn dsn = of(call, Optional.of(GatewayList.of(credentials)));
+        Dsn dsn = of(call, call.database(), Optional.of(GatewayList.of(credentials)));
         if (!dsn.serverName.isEmpty()) {
             call.caller()
                     .say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"

@@ -7,12 +7,15 @@ import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.ServerSource;
 import io.spg99.client.transfer.Source;
+import io.spg99.client.transfer.file.FileSource;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -50,8 +53,15 @@ final class ImportCommand {
     }
 
     private static Source source(Call call, String from, ImportOptions options) {
+        Path file = call.caller().directory().resolve(from);
+        if (!from.isEmpty() && Files.exists(file)) {
+            return new FileSource(file, options, call.caller().environment(), progress(call.caller()));
+        }
         if (!Endpoint.isDsn(from)) {
-            throw Failure.wrongCall("--from needs a connection string, such as postgres://USER@HOST/DATABASE");
+            // A mistyped connection string can contain a password.
+            throw Failure.wrongCall(
+                    "--from needs a dump file, or a connection string such as postgres://USER@HOST/DATABASE"
+                            + (from.matches("[^:@=]+") ? "; there is no file " + from : ""));
         }
         return new ServerSource(
                 Endpoint.parse(from, call.caller().environment()),

@@ -174,6 +174,8 @@ class ClientIT {
         listed.remove("db import");
         // FollowIT runs this one.
         listed.remove("db cutover");
+        // This needs pg_dump 17. ExportIT runs it.
+        listed.remove("db export");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

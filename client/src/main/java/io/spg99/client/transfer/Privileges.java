@@ -17,7 +17,7 @@ import org.postgresql.core.Encoding;
  * uses SET SESSION AUTHORIZATION for a privilege that a role has passed on, and it would stop at a grant on a function
  * of an extension, which belongs to the platform.
  */
-final class Privileges {
+public final class Privileges {
 
     private static final String AUTHORIZATION = "SET SESSION AUTHORIZATION ";
 
@@ -29,7 +29,7 @@ final class Privileges {
     private long skipped;
     private String firstReason = "";
 
-    private Privileges(Connection connection) {
+    public Privileges(Connection connection) {
         this.connection = connection;
     }
 
@@ -45,11 +45,15 @@ final class Privileges {
         } catch (SQLException e) {
             throw TransferFailure.of("cannot grant the source's privileges", e);
         }
-        if (privileges.skipped > 0) {
-            progress.say("%d privileges on objects of extensions or of the platform are left out. The first: %s"
-                    .formatted(privileges.skipped, privileges.firstReason));
-        }
+        privileges.report(progress);
         return privileges.skipped;
+    }
+
+    public void report(Progress progress) {
+        if (skipped > 0) {
+            progress.say("%d privileges on objects of extensions or of the platform are left out. The first: %s"
+                    .formatted(skipped, firstReason));
+        }
     }
 
     /** Returns the empty string at the end. A quoted name can contain semicolons and line breaks. */
@@ -87,7 +91,8 @@ final class Privileges {
                 .name());
     }
 
-    private void grant(String statement) throws SQLException {
+    /** Passes over a privilege that cannot be granted here. */
+    public void grant(String statement) throws SQLException {
         try {
             Sql.execute(connection, statement);
         } catch (SQLException e) {

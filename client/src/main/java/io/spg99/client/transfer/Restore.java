@@ -105,15 +105,10 @@ public final class Restore {
                         }
                         roles.map(target, progress);
                         if (passes.contains(Pass.LAST)) {
-                            List<String> forced = Sql.strings(connection, FORCED);
-                            force(connection, forced, "NO FORCE");
-                            restore(
-                                    target,
-                                    backlog,
-                                    use(lists.path(), Pass.LAST),
-                                    "--no-owner",
-                                    "--jobs=" + options.jobs());
-                            force(connection, forced, "FORCE");
+                            String last = use(lists.path(), Pass.LAST);
+                            withoutForcedPolicies(
+                                    connection,
+                                    () -> restore(target, backlog, last, "--no-owner", "--jobs=" + options.jobs()));
                         }
                     });
         } catch (SQLException e) {
@@ -121,6 +116,15 @@ public final class Restore {
         } catch (IOException e) {
             throw new TransferFailure("cannot write the lists for pg_restore: " + e.getMessage());
         }
+    }
+
+    /** Lets the owner read all rows while {@code refresh} fills the materialized views. */
+    public static <E extends Exception> void withoutForcedPolicies(Connection connection, Progress.Work<E> refresh)
+            throws SQLException, E {
+        List<String> forced = Sql.strings(connection, FORCED);
+        force(connection, forced, "NO FORCE");
+        refresh.run();
+        force(connection, forced, "FORCE");
     }
 
     private static void force(Connection connection, List<String> tables, String action) throws SQLException {

@@ -1,0 +1,55 @@
+package io.spg99.client;
+
+import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.export.Export;
+import io.spg99.client.transfer.export.NewFile;
+import java.io.IOException;
+import java.util.Optional;
+
+/** {@code spg99 db export}. Its declaration is in {@link DatabaseCommands}, so other commands do not load this class. */
+final class ExportCommand {
+
+    private ExportCommand() {}
+
+    static void run(Call call) throws IOException {
+        DatabaseName name = call.database();
+        String path = call.argument(1);
+        if (path.equals("-") || path.isEmpty()) {
+            throw Failure.wrongCall(
+                    "FILE must name a file; 'spg99 pg_dump %s' writes to standard output".formatted(name));
+        }
+        HistoryRetention.requireKnown(call, call.api().get(name.path()));
+        Moment moment = Moment.of(call);
+        ClientPrograms programs = ClientPrograms.find(call.caller().environment(), ClientPrograms.PLATFORM_MAJOR);
+        Progress progress = ImportCommand.progress(call.caller());
+        try (ExportBranch branch = new ExportBranch(call);
+                NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {
+            progress.say("Creating the temporary branch %s.".formatted(branch.name()));
+            Moment resolved =
+                    moment.resolved(branch.create(moment, ExportBranch.RENEWAL).get("branched_at"));
+            Export.Result result = Export.run(
+                    programs, Dsn.of(call, branch.name(), Optional.empty()).endpoint(), file, progress);
+            long bytes = file.commit();
+            progress.say("Wrote %s as of %s to %s, in pg_dump's custom format.".formatted(name, resolved, path));
+            if (!result.unloggedTables().isEmpty()) {
+                progress.say("The history has no rows of unlogged tables, so these are empty in the dump: %s."
+                        .formatted(Cells.some(result.unloggedTables())));
+            }
+            call.output()
+                    .one(Json.object()
+                            .with("tenant", name.tenant())
+                            .with("name", name.database())
+                            .with("at", resolved.value())
+                            .with("file", path)
+                            .with("file_bytes", bytes)
+                            .with(
+                                    "roles",
+                                    Json.list(result.roles().stream()
+                                            .map(Json::of)
+                                            .toList())));
+        } finally {
+            ImportCommand.clearStatus(call.caller());
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package io.spg99.client.transfer.dump;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The statements of a plain dump of one database. It accepts the psql commands that pg_dump writes, none of which has
+ * an effect here, and refuses all others. It also leaves out what {@code --clean} drops, because the target is empty.
+ */
+public final class DumpScript {
+
+    private static final String HEADER = "PostgreSQL database dump";
+    private static final String TRAILER = "PostgreSQL database dump complete";
+    private static final String CLUSTER_HEADER = "PostgreSQL database cluster dump";
+    private static final Pattern VERSION = Pattern.compile("Dumped from database version (\\d{1,3})\\b.*");
+
+    /** A plain name, a quoted name, or the form that pg_dump uses for other names. */
+    private static final Pattern DATABASE =
+            Pattern.compile("[\\w.]+|\"([^\"]|\"\")+\"|-reuse-previous=on \"dbname=([^\"]|\"\")+\"");
+
+    /** With --clean, a view that has a circular dependency is first replaced by one that selects only NULLs. */
+    private static final String PLACEHOLDER = "AS SELECT NULL : :";
+
+    /** The comment that pg_dump writes before each object. Only this tells the schema of a statement. */
+    private static final Pattern ENTRY =
+            Pattern.compile("(?:\\w+ for )?Name: (.*); Type: ([A-Z ]+); Schema: (.*); Owner:.*");
+
+    private final Collection<String> excludedSchemas;
+    private final Set<String> schemas = new HashSet<>();
+    private final ScriptText text;
+    private final ScriptReader reader;
+    private Optional<String> database = Optional.empty();
+    private Optional<Integer> serverVersion = Optional.empty();
+    private boolean trailerDue;
+    private boolean onlyPreambleSoFar = true;
+    private boolean inExcludedSchema;
+
+    public DumpScript(ScriptText text, Collection<String> excludedSchemas) {
+        this.excludedSchemas = excludedSchemas;
+        this.text = text;
+        this.reader = new ScriptReader(text.utf8());
+    }
+
+    public ScriptText text() {
+        return text;
+    }
+
+    /** Returns the schemas that the comments have named so far, including the excluded ones. */
+    public Set<String> schemas() {
+        return Set.copyOf(schemas);
+    }
+
+    /** Returns the major version of the dumped server, once the header has been read. */
+    public Optional<Integer> serverVersion() {
+        return serverVersion;
+    }
+
+    public Optional<Statement> next() throws IOException {
+        for (Optional<Item> item = reader.next(); item.isPresent(); item = reader.next()) {
+            switch (item.get()) {
+                case Item.Comment comment -> read(comment);
+                case Item.MetaCommand command -> check(command);
+                case Statement statement -> {
+                    if (isWanted(statement)) {
+                        return Optional.of(statement);
+                    }
+                }
+            }
+        }
+        if (trailerDue) {
+            throw BadDump.truncated("it lacks pg_dump's last comment, '" + TRAILER + "'");
+        }
+        return Optional.empty();
+    }
+
+    /** See {@link ScriptReader#copyRows}. */
+    public <E extends Exception> long copyRows(ScriptReader.Rows<E> rows) throws IOException, E {
+        return reader.copyRows(rows);
+    }
+
+    private void read(Item.Comment comment) throws BadDump {
+        switch (comment.text()) {
+            case HEADER -> {
+                if (trailerDue) {
+                    throw BadDump.truncated(
+                            "a second dump begins on line %d, before the end of the first".formatted(comment.line()));
+                }
+                trailerDue = true;
+            }
+            case TRAILER -> trailerDue = false;
+            case CLUSTER_HEADER ->
+                throw new BadDump("this file is from pg_dumpall and describes a whole server, but import fills one"
+                        + " database; dump each database with pg_dump, or import it from its DSN");
+            default -> {
+                Matcher version = VERSION.matcher(comment.text());
+                if (version.matches()) {
+                    serverVersion = Optional.of(Integer.parseInt(version.group(1)));
+                }
+                Matcher entry = ENTRY.matcher(comment.text());
+                if (entry.matches()) {
+                    String schema = schema(entry.group(1), entry.group(2), entry.group(3));
+                    schemas.add(schema);
+                    inExcludedSchema = excludedSchemas.contains(schema);
+                }
+            }
+        }
+    }
+
+    /** A schema, its comment and its privileges are in no schema themselves. */
+    private static String schema(String name, String type, String schema) {
+        if (type.equals("SCHEMA")) {
+            return name;
+        }
+        return schema.equals("-") && name.startsWith("SCHEMA ")
+                ? name.replaceFirst("SCHEMA \"?(.*?)\"?$", "$1").replace("\"\"", "\"")
+                : schema;
+    }
+
+    private void check(Item.MetaCommand command) throws BadDump {
+        String arguments = command.arguments();
+        boolean fromPgDump = switch (command.name()) {
+            case "\\restrict", "\\unrestrict" -> arguments.matches("[A-Za-z0-9]+");
+            // It precedes the \connect to a name that needs quotes. A SET client_encoding follows.
+            case "\\encoding" -> arguments.equals("SQL_ASCII");
+            case "\\connect" -> DATABASE.matcher(arguments).matches();
+            // Outside the rows of a COPY, this line has nothing to end.
+            case "\\." -> arguments.isEmpty();
+            default -> false;
+        };
+        if (!fromPgDump) {
+            throw BadDump.at(
+                    command.line(),
+                    "%s is a psql command that pg_dump does not write in this form, and import runs only SQL;"
+                                    .formatted(command.name().replaceFirst("(?s)^(.[A-Za-z_]{1,20}|..).*", "$1"))
+                            + " remove the line");
+        }
+        if (command.name().equals("\\connect")) {
+            if (database.map(first -> !first.equals(arguments)).orElse(!onlyPreambleSoFar)) {
+                throw BadDump.at(
+                        command.line(),
+                        "\\connect changes to a second database, but import fills one; dump each with pg_dump");
+            }
+            database = Optional.of(arguments);
+        }
+    }
+
+    private boolean isWanted(Statement statement) throws BadDump {
+        if (statement.startsWith("SET client_encoding")) {
+            if (!text.isIn(statement.value(3))) {
+                throw BadDump.at(
+                        statement.line(),
+                        "the encoding changes from %s to %s, but a file must have one, which it names at its top"
+                                .formatted(text.encoding(), statement.value(3)));
+            }
+            return false;
+        }
+        if (onlyPreambleSoFar && isCleaning(statement)) {
+            return false;
+        }
+        onlyPreambleSoFar &= statement.startsWith("SET")
+                || statement.startsWith("SELECT pg_catalog . set_config")
+                || statement.has(1, "DATABASE");
+        // pg_dump sets the parameters for an object before its comment.
+        return !inExcludedSchema || statement.startsWith("SET") || statement.startsWith("RESET");
+    }
+
+    private static boolean isCleaning(Statement statement) {
+        return statement.startsWith("DROP")
+                || (statement.startsWith("ALTER") && statement.contains("DROP"))
+                || statement.startsWith("SELECT pg_catalog . lo_unlink")
+                || statement.startsWith("UPDATE pg_catalog . pg_database")
+                || (statement.startsWith("CREATE OR REPLACE VIEW") && statement.contains(PLACEHOLDER));
+    }
+}

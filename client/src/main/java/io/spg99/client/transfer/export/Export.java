@@ -1,0 +1,88 @@
+package io.spg99.client.transfer.export;
+
+import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.TransferFailure;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Dumps a temporary branch. The owner is no superuser, so it first gives itself access to all rows there. The dump
+ * shows none of these changes.
+ */
+public final class Export {
+
+    /**
+     * What the user should know about a dump.
+     *
+     * @param roles those that own something in it or have a privilege
+     * @param unloggedTables they are empty in a branch
+     */
+    public record Result(List<String> roles, List<String> unloggedTables) {}
+
+    private static final String ROLES_NOT_INHERITED = """
+            SELECT quote_ident(rolname) FROM pg_roles
+            WHERE rolname !~ '^pg_' AND pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') AND NOT pg_has_role(oid, 'USAGE')
+            """;
+
+    private static final String ROLES_IN_DUMP = """
+            SELECT DISTINCT rolname FROM pg_shdepend JOIN pg_roles ON pg_roles.oid = refobjid
+            WHERE refclassid = 'pg_authid'::regclass AND rolname !~ '^(pg|spg99)_'
+              AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+            ORDER BY 1
+            """;
+
+    private static final String UNLOGGED_TABLES =
+            "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u' ORDER BY 1";
+
+    private static final String FORCED_ROW_SECURITY =
+            "SELECT oid::regclass::text FROM pg_class WHERE relforcerowsecurity";
+
+    private Export() {}
+
+    public static Result run(ClientPrograms programs, Endpoint branch, NewFile file, Progress progress) {
+        try (Connection changes = branch.connect();
+                Connection before = branch.connect()) {
+            // Keeps the database's event triggers from firing.
+            Sql.execute(changes, "SET session_replication_role = replica");
+            inheritAllRoles(changes);
+            Sql.execute(before, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+            String snapshot = Sql.text(before, "SELECT pg_export_snapshot()");
+            // pg_dump reads FORCE from the snapshot, while the server applies the table's present setting.
+            for (String table : Sql.strings(changes, FORCED_ROW_SECURITY)) {
+                Sql.execute(changes, "ALTER TABLE " + table + " NO FORCE ROW LEVEL SECURITY");
+            }
+            Result result = new Result(Sql.strings(changes, ROLES_IN_DUMP), Sql.strings(changes, UNLOGGED_TABLES));
+            List<String> arguments = List.of(
+                    "--format=custom",
+                    "--snapshot=" + snapshot,
+                    "--no-subscriptions",
+                    "--no-sync",
+                    "--file=" + file.partial());
+            progress.step("Dumping", 0, file.partial().toFile()::length)
+                    .during(() -> programs.run("pg_dump", Optional.of(branch), arguments, line -> {}));
+            return result;
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot read the temporary branch", e);
+        }
+    }
+
+    /** Each new role can be the administrator of further ones. */
+    private static void inheritAllRoles(Connection connection) throws SQLException {
+        List<String> previous = List.of();
+        List<String> roles = Sql.strings(connection, ROLES_NOT_INHERITED);
+        while (!roles.isEmpty() && !roles.equals(previous)) {
+            for (String role : roles) {
+                Sql.execute(connection, "GRANT " + role + " TO CURRENT_USER WITH INHERIT TRUE");
+            }
+            previous = roles;
+            roles = Sql.strings(connection, ROLES_NOT_INHERITED);
+        }
+        // A table's owner can have revoked its own right to read it.
+        Sql.execute(connection, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
+    }
+}

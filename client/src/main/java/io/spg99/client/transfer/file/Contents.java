@@ -1,0 +1,175 @@
+package io.spg99.client.transfer.file;
+
+import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
+import static io.spg99.client.transfer.Finding.Severity.NOTE;
+import static io.spg99.client.transfer.Finding.Severity.WARNING;
+
+import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.TargetFacts;
+import io.spg99.client.transfer.dump.BadDump;
+import io.spg99.client.transfer.dump.DumpScript;
+import io.spg99.client.transfer.dump.Statement;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** What one pass over a dump finds. Its size depends on the number of objects, not on the number of rows. */
+final class Contents {
+
+    private final DumpScript script;
+    private final ImportOptions options;
+    private final FileCheck check = new FileCheck();
+    private final FileRows rows = new FileRows();
+    private final DatabaseStatements database = new DatabaseStatements();
+    private final Set<String> namedRoles = new TreeSet<>();
+    private final Set<String> definedRoles = new TreeSet<>();
+    private boolean hasObjects;
+    private boolean hasDatabase;
+    private boolean stopsPgRestore;
+    private long rowBytes;
+
+    private Contents(DumpScript script, ImportOptions options) {
+        this.script = script;
+        this.options = options;
+    }
+
+    static Contents read(DumpScript script, ImportOptions options) throws IOException {
+        Contents contents = new Contents(script, options);
+        Optional<Statement> next = script.next();
+        if (next.isEmpty()) {
+            throw new BadDump("the file has no SQL statements");
+        }
+        for (; next.isPresent(); next = script.next()) {
+            contents.add(next.get());
+        }
+        return contents;
+    }
+
+    private void add(Statement statement) throws IOException {
+        Treatment treatment = Treatment.of(statement, options);
+        switch (treatment) {
+            case COPY -> rows.addCopy(statement, script.copyRows((bytes, offset, length) -> rowBytes += length));
+            case INSERT -> rows.addInsert(statement);
+            case SETTING -> database.addSetting(statement);
+            case OF_DATABASE -> database.addProperty(statement);
+            case RUN -> addObject(statement);
+            case LEAVE_OUT -> {
+                hasDatabase |= statement.startsWith("CREATE DATABASE");
+                if (statement.startsWith("ALTER DATABASE") && statement.has(3, "OWNER TO")) {
+                    database.setOwner(statement.value(5));
+                }
+            }
+            case PRIVILEGE, LAST -> {}
+        }
+        if (treatment != Treatment.LEAVE_OUT) {
+            namedRoles.addAll(NamedRoles.in(statement));
+        }
+        check.add(statement);
+        stopsPgRestore |= Treatment.stopsPgRestore(statement);
+    }
+
+    private void addObject(Statement statement) {
+        rows.addOther(statement);
+        hasObjects |= statement.startsWith("CREATE");
+        if (statement.startsWith("CREATE ROLE")
+                || (statement.startsWith("CREATE USER") && !statement.has(2, "MAPPING"))) {
+            definedRoles.add(statement.value(2));
+        }
+    }
+
+    /** Returns the roles that must exist before the dump is loaded. */
+    Roles roles() {
+        return Roles.named(
+                namedRoles.stream().filter(role -> !definedRoles.contains(role)).toList());
+    }
+
+    FileRows rows() {
+        return rows;
+    }
+
+    long rowBytes() {
+        return rowBytes;
+    }
+
+    DatabaseStatements database() {
+        return database;
+    }
+
+    boolean stopsPgRestore() {
+        return stopsPgRestore;
+    }
+
+    List<Finding> findings(TargetFacts target) {
+        List<Finding> findings =
+                new ArrayList<>(check.findings(target, options, script.text().encoding()));
+        Roles roles = roles();
+        findings.addAll(roles.findings());
+        findings.addAll(Finding.about(
+                namedRoles.stream()
+                        .filter(role -> roles.isKept(role) && !definedRoles.contains(role))
+                        .toList(),
+                WARNING,
+                "role",
+                "A dump has no passwords and no memberships, so these roles arrive without them",
+                "Add them with ALTER ROLE ... LOGIN PASSWORD and GRANT, or import from the server's DSN."));
+        findings.addAll(Finding.about(
+                Stream.concat(
+                                options.excludedSchemas().stream()
+                                        .filter(name -> !script.schemas().contains(name)),
+                                options.excludedExtensions().stream()
+                                        .filter(name -> !check.extensions().contains(name)))
+                        .toList(),
+                WARNING,
+                "option",
+                "The file has no schemas or extensions with these excluded names",
+                "Check their spelling. A schema is recognized by the comments that pg_dump writes."));
+        addFindingsAboutFile(findings);
+        return findings;
+    }
+
+    private void addFindingsAboutFile(List<Finding> findings) {
+        if (!hasObjects && !rows.isEmpty()) {
+            findings.add(new Finding(
+                    BLOCKER,
+                    "file",
+                    "The file has rows, but creates no tables, and an import fills a new database.",
+                    "Make the dump without --data-only."));
+        }
+        if (!hasDatabase) {
+            findings.add(new Finding(
+                    NOTE,
+                    "setting",
+                    "The file does not describe its database, so settings such as search_path and the sort order are unknown.",
+                    "A dump that is made with --create or -Fc has them."));
+        }
+        if (!rows.areKnown()) {
+            findings.add(new Finding(
+                    NOTE,
+                    "file",
+                    "The file changes rows in ways that pg_dump does not, so row counts are not compared.",
+                    ""));
+        }
+        if (script.text().utf16()) {
+            findings.add(new Finding(
+                    WARNING,
+                    "encoding",
+                    "The file is in UTF-16. Windows PowerShell's > writes that, and it garbles letters outside ASCII.",
+                    "Check such letters, or make the dump with pg_dump -f FILE."));
+        }
+        script.serverVersion()
+                .filter(major -> major > ClientPrograms.PLATFORM_MAJOR)
+                .ifPresent(major -> findings.add(new Finding(
+                        WARNING,
+                        "version",
+                        "The dump is from PostgreSQL %d, and the import fails if it uses what version %d lacks."
+                                .formatted(major, ClientPrograms.PLATFORM_MAJOR),
+                        "--check with the server's DSN names the tables that do.")));
+    }
+}

@@ -1,0 +1,66 @@
+package io.spg99.client.transfer.file;
+
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.StoredSettings;
+import io.spg99.client.transfer.StoredSettings.Setting;
+import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.dump.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What a dump says about the database itself. Every archive has this, and a plain dump if it was made with --create. */
+final class DatabaseStatements {
+
+    private final List<Setting> settings = new ArrayList<>();
+    private final List<Statement> properties = new ArrayList<>();
+    private String owner = "";
+
+    void setOwner(String role) {
+        owner = role;
+    }
+
+    /** @param statement ALTER DATABASE d SET name TO …, or ALTER ROLE r IN DATABASE d SET name TO … */
+    void addSetting(Statement statement) {
+        boolean ofRole = statement.startsWith("ALTER ROLE");
+        int index = ofRole ? 7 : 4;
+        StringBuilder name = new StringBuilder(statement.value(index++));
+        for (; statement.has(index, "."); index += 2) {
+            name.append('.').append(statement.value(index + 1));
+        }
+        boolean path = name.toString().equalsIgnoreCase("search_path");
+        List<String> parts = new ArrayList<>();
+        for (int i = index + 1; i < statement.tokens().size(); i++) {
+            parts.add(statement.has(i, ",") ? ", " : path ? Sql.identifier(statement.value(i)) : statement.value(i));
+        }
+        settings.add(new Setting(
+                ofRole ? Optional.of(statement.value(2)) : Optional.empty(), name.toString(), String.join("", parts)));
+    }
+
+    void addProperty(Statement statement) {
+        properties.add(statement);
+    }
+
+    /** Call it when the roles are mapped. */
+    void apply(Target target, Connection connection, Roles roles, Progress progress) throws SQLException {
+        String database = Sql.identifier(target.endpoint().database());
+        for (Statement property : properties) {
+            // The owner has every privilege on its database, and must keep them.
+            if (NamedRoles.in(property).stream().allMatch(roles::isKept)) {
+                int name = Treatment.databaseName(property);
+                Sql.execute(connection, property.replace(name, name, database));
+            }
+        }
+        // A provider's internal roles have settings that would not suit the application.
+        new StoredSettings(settings.stream()
+                        .filter(setting -> setting.role()
+                                .map(role -> roles.isKept(role) || role.equals(owner))
+                                .orElse(true))
+                        .toList())
+                .apply(target, roles, progress);
+    }
+}

@@ -1,0 +1,125 @@
+package io.spg99.client.transfer.file;
+
+import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
+
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.Findings;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.TargetFacts;
+import io.spg99.client.transfer.dump.Statement;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds, in the statements of a dump, the objects that will not carry over as they are. */
+final class FileCheck {
+
+    private static final Pattern COLLATION = Pattern.compile("COLLATE \"?pg_catalog\"?\\.(?:\"([^\"]+)\"|(\\w+))");
+
+    private static final List<String> ONLY_FOR_SUPERUSERS = List.of(
+            "OPERATOR FAMILY",
+            "OPERATOR CLASS",
+            "ACCESS METHOD",
+            "FOREIGN DATA WRAPPER",
+            "TEXT SEARCH PARSER",
+            "TEXT SEARCH TEMPLATE");
+
+    private final Set<String> extensions = new TreeSet<>();
+    private final Set<String> collations = new TreeSet<>();
+    private final Set<String> tablespaces = new TreeSet<>();
+    private final Set<String> unlogged = new TreeSet<>();
+    private final Set<String> replication = new TreeSet<>();
+    private final Set<String> needingSuperuser = new LinkedHashSet<>();
+    private Optional<String> locale = Optional.empty();
+    private Optional<String> databaseEncoding = Optional.empty();
+
+    void add(Statement statement) {
+        if (statement.startsWith("SET default_tablespace")
+                && !statement.value(3).isEmpty()) {
+            tablespaces.add(statement.value(3));
+        } else if (statement.startsWith("CREATE DATABASE")) {
+            option(statement, "TABLESPACE").ifPresent(tablespaces::add);
+            databaseEncoding = option(statement, "ENCODING");
+            locale = Stream.of("ICU_LOCALE", "BUILTIN_LOCALE", "LC_COLLATE", "LOCALE")
+                    .flatMap(name -> option(statement, name).stream())
+                    .findFirst();
+        } else if (statement.startsWith("CREATE")) {
+            addObject(statement);
+        }
+    }
+
+    private static Optional<String> option(Statement statement, String name) {
+        int index = statement.indexOf(name + " =");
+        return index < 0 ? Optional.empty() : Optional.of(statement.value(index + 2));
+    }
+
+    private void addObject(Statement statement) {
+        Treatment.extension(statement).ifPresent(extensions::add);
+        int kind = statement.has(1, "OR REPLACE") ? 3 : 1;
+        if (statement.has(kind, "FUNCTION") || statement.has(kind, "PROCEDURE")) {
+            if (isForSuperusers(statement)) {
+                needingSuperuser.add("function " + name(statement, kind + 1));
+            }
+            // A body is checked only when it runs.
+            return;
+        }
+        COLLATION
+                .matcher(statement.text())
+                .results()
+                .forEach(name -> collations.add(name.group(name.group(1) == null ? 2 : 1)));
+        if (statement.has(1, "UNLOGGED TABLE")) {
+            unlogged.add(name(statement, 3));
+        } else if (statement.has(1, "PUBLICATION") || statement.has(1, "SUBSCRIPTION")) {
+            replication.add(statement.value(1) + " " + statement.value(2));
+        } else if (statement.has(1, "CAST") && statement.contains("WITHOUT FUNCTION")) {
+            needingSuperuser.add("cast " + statement.written(2));
+        }
+        for (String words : ONLY_FOR_SUPERUSERS) {
+            if (statement.has(1, words)) {
+                needingSuperuser.add(
+                        words.toLowerCase(Locale.ROOT) + " " + name(statement, 1 + words.split(" ", -1).length));
+            }
+        }
+    }
+
+    /** The name of an untrusted language ends with u. */
+    private static boolean isForSuperusers(Statement function) {
+        int language = function.indexOf("LANGUAGE");
+        return (language > 0 && function.value(language + 1).matches("c|internal|pl\\w+u"))
+                || (function.contains("LEAKPROOF") && !function.contains("NOT LEAKPROOF"));
+    }
+
+    private static String name(Statement statement, int index) {
+        return statement.written(index) + (statement.has(index + 1, ".") ? "." + statement.written(index + 2) : "");
+    }
+
+    Set<String> extensions() {
+        return Set.copyOf(extensions);
+    }
+
+    /** @param fileEncoding that of the database too, unless the dump says otherwise */
+    List<Finding> findings(TargetFacts target, ImportOptions options, String fileEncoding) {
+        List<Finding> findings = new ArrayList<>(target.extensions(extensions.stream()
+                .filter(name -> !options.excludedExtensions().contains(name))
+                .toList()));
+        findings.addAll(target.collations(collations));
+        findings.addAll(Finding.about(
+                needingSuperuser,
+                BLOCKER,
+                "object",
+                "Only a superuser can create these objects",
+                "Make a dump without them, or leave their schema out with --exclude-schema."));
+        findings.addAll(Findings.encoding(databaseEncoding.orElse(fileEncoding)));
+        locale.ifPresent(name -> findings.addAll(Findings.sortOrder(name)));
+        findings.addAll(Findings.tablespaces(tablespaces));
+        findings.addAll(Findings.unlogged(unlogged));
+        findings.addAll(Findings.replication(replication));
+        return findings;
+    }
+}

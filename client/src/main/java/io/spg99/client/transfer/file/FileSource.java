@@ -1,0 +1,102 @@
+package io.spg99.client.transfer.file;
+
+import io.spg99.client.transfer.Backlog;
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Restore;
+import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.RowCounts;
+import io.spg99.client.transfer.Source;
+import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.TargetFacts;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.dump.BadDump;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A dump file of any format. pg_restore loads a custom or directory archive in parallel, unless a statement must be
+ * left out that it would run. Everything else is loaded as a script, in one session.
+ */
+public final class FileSource implements Source {
+
+    private final ScriptFile file;
+    private final ImportOptions options;
+    private @Nullable Contents contents;
+
+    public FileSource(Path path, ImportOptions options, Map<String, String> environment, Progress progress) {
+        this.file = new ScriptFile(path, options.excludedSchemas(), environment, progress);
+        this.options = options;
+    }
+
+    @Override
+    public String description() {
+        return file.description();
+    }
+
+    @Override
+    public List<Finding> check(TargetFacts facts) {
+        return contents().findings(facts);
+    }
+
+    /** Reads the whole file at the first call, so a damaged one is refused before a database exists. */
+    private Contents contents() {
+        if (contents == null) {
+            contents = file.inspect(script -> Contents.read(script, options));
+        }
+        return contents;
+    }
+
+    @Override
+    public Optional<RowCounts> copyInto(Target target, Progress progress) {
+        Contents found = contents();
+        Roles roles = found.roles();
+        try {
+            if (file.isParallelArchive()
+                    && !found.stopsPgRestore()
+                    && options.excludedSchemas().isEmpty()) {
+                new Restore(file.programs(), file.archive(), options).run(target, roles, found.rowBytes(), progress);
+            } else {
+                load(target, roles, progress);
+            }
+            close();
+            try (Connection connection = target.connect()) {
+                Optional<RowCounts> counts = found.rows().expected(connection);
+                found.database().apply(target, connection, roles, progress);
+                return counts;
+            }
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot load " + description() + " into " + target.name(), e);
+        }
+    }
+
+    private void load(Target target, Roles roles, Progress progress) throws SQLException {
+        roles.create(target);
+        try (Connection connection = target.endpoint().connect(Map.of("preferQueryMode", "simple"));
+                Backlog backlog = new Backlog(target, progress)) {
+            ScriptLoader loader = new ScriptLoader(connection, options, backlog);
+            file.load(script -> {
+                loader.load(script, roles, progress);
+                return loader;
+            });
+            Progress.Step step = progress.step("Mapping roles and refreshing materialized views");
+            try (step) {
+                roles.map(target, progress);
+                loader.finish();
+            }
+        } catch (BadDump e) {
+            throw file.failure(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        file.close();
+    }
+}

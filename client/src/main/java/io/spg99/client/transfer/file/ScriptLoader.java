@@ -1,0 +1,168 @@
+package io.spg99.client.transfer.file;
+
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Privileges;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Restore;
+import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.dump.BadDump;
+import io.spg99.client.transfer.dump.DumpScript;
+import io.spg99.client.transfer.dump.Statement;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.postgresql.copy.CopyIn;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
+
+/** Runs the statements of a dump in one session of the owner, and stops at the first error. */
+final class ScriptLoader {
+
+    /** INSERT statements are sent together up to this length, because each commit waits for the Safekeepers. */
+    private static final int BATCH_CHARS = 1 << 18;
+
+    private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final Pattern ROW_OF_COPY = Pattern.compile("COPY .*?, line (\\d+)");
+
+    private final BaseConnection connection;
+    private final ImportOptions options;
+    private final Privileges privileges;
+    private final BooleanSupplier tooFarAhead;
+    private final List<Statement> inserts = new ArrayList<>();
+    private final List<Statement> last = new ArrayList<>();
+    private long insertChars;
+    private long lastAsked = System.nanoTime();
+
+    /**
+     * @param connection in the simple query mode, in which the driver does not split a statement again
+     * @param tooFarAhead whether the load must wait for the platform's snapshots
+     */
+    ScriptLoader(Connection connection, ImportOptions options, BooleanSupplier tooFarAhead) throws SQLException {
+        this.tooFarAhead = tooFarAhead;
+        this.connection = connection.unwrap(BaseConnection.class);
+        this.options = options;
+        this.privileges = new Privileges(connection);
+    }
+
+    /** Runs all statements but those for {@link #finish} and those about the database itself. */
+    void load(DumpScript script, Roles roles, Progress progress) throws IOException {
+        for (Optional<Statement> next = script.next(); next.isPresent(); next = script.next()) {
+            Statement statement = next.get();
+            Treatment treatment = Treatment.of(statement, options);
+            awaitSnapshots();
+            if (treatment != Treatment.INSERT || insertChars >= BATCH_CHARS) {
+                sendInserts();
+            }
+            switch (treatment) {
+                case RUN -> run(statement, Treatment.sql(statement, roles));
+                case COPY -> copy(statement, script);
+                case INSERT -> {
+                    inserts.add(statement);
+                    insertChars += statement.text().length();
+                }
+                case PRIVILEGE -> grant(statement);
+                case LAST -> last.add(statement);
+                case SETTING, OF_DATABASE, LEAVE_OUT -> {}
+            }
+        }
+        sendInserts();
+        if (!isOutsideTransaction()) {
+            throw new BadDump("the file ends in a transaction: a BEGIN has no COMMIT");
+        }
+        privileges.report(progress);
+    }
+
+    /** Call it when the roles are mapped. */
+    void finish() throws SQLException, BadDump {
+        Sql.execute(connection, "RESET ROLE");
+        Restore.withoutForcedPolicies(connection, () -> {
+            for (Statement statement : last) {
+                run(statement, statement.text());
+            }
+        });
+    }
+
+    private void awaitSnapshots() {
+        if (System.nanoTime() - lastAsked >= ASK_NANOS) {
+            while (tooFarAhead.getAsBoolean()) {
+                LockSupport.parkNanos(ASK_NANOS);
+            }
+            lastAsked = System.nanoTime();
+        }
+    }
+
+    private boolean isOutsideTransaction() {
+        return connection.getTransactionState() == TransactionState.IDLE;
+    }
+
+    private void run(Statement statement, String sql) throws BadDump {
+        try {
+            Sql.execute(connection, sql);
+        } catch (SQLException e) {
+            throw failed(statement.line(), statement, e);
+        }
+    }
+
+    private void grant(Statement statement) throws BadDump {
+        // An error that was passed over would roll back the file's transaction unnoticed.
+        if (!isOutsideTransaction()) {
+            run(statement, statement.text());
+            return;
+        }
+        try {
+            privileges.grant(statement.text());
+        } catch (SQLException e) {
+            throw failed(statement.line(), statement, e);
+        }
+    }
+
+    private void sendInserts() throws BadDump {
+        if (inserts.isEmpty()) {
+            return;
+        }
+        try {
+            Sql.execute(connection, inserts.stream().map(Statement::text).collect(Collectors.joining(";")));
+        } catch (SQLException e) {
+            // They were rolled back together, so running them one by one finds the line.
+            if (isOutsideTransaction()) {
+                for (Statement insert : inserts) {
+                    run(insert, insert.text());
+                }
+            }
+            throw new BadDump("lines %d to %d: an INSERT failed: %s"
+                    .formatted(inserts.getFirst().line(), inserts.getLast().line(), TransferFailure.reason(e)));
+        }
+        inserts.clear();
+        insertChars = 0;
+    }
+
+    private void copy(Statement statement, DumpScript script) throws IOException {
+        try {
+            CopyIn copy = connection.getCopyAPI().copyIn(statement.text());
+            script.copyRows((bytes, offset, length) -> {
+                awaitSnapshots();
+                copy.writeToCopy(bytes, offset, length);
+            });
+            copy.endCopy();
+        } catch (SQLException e) {
+            Matcher row = ROW_OF_COPY.matcher(String.valueOf(e.getMessage()));
+            throw failed(statement.line() + (row.find() ? Long.parseLong(row.group(1)) : 0), statement, e);
+        }
+    }
+
+    private static BadDump failed(long line, Statement statement, SQLException e) {
+        return BadDump.at(line, statement.keywords() + " failed: " + TransferFailure.reason(e));
+    }
+}

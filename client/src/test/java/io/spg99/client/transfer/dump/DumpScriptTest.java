@@ -1,0 +1,132 @@
+package io.spg99.client.transfer.dump;
+
+import static io.spg99.client.transfer.dump.Dumps.assertRefused;
+import static io.spg99.client.transfer.dump.Dumps.read;
+import static io.spg99.client.transfer.dump.Dumps.utf8;
+import static io.spg99.client.transfer.dump.Dumps.whole;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DumpScriptTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "UTF8, UTF-8, false, false, ä€😀",
+        "UTF8, UTF-8, true, false, ä€😀",
+        "UTF8, UTF-8, false, true, ä€😀",
+        "UTF8, UTF-16LE, true, true, ä€😀",
+        "SQL_ASCII, UTF-8, false, false, ä",
+        "LATIN1, ISO-8859-1, false, false, äÿ",
+        "LATIN1, ISO-8859-1, false, true, äÿ",
+        "LATIN1, UTF-8, true, true, äÿ",
+        "WIN1251, windows-1251, false, false, яЁ",
+        // The second byte of this character is a backslash.
+        "SJIS, windows-31j, false, false, 表"
+    })
+    void theTextIsTheSameHoweverItWasSaved(String declared, Charset saved, boolean mark, boolean crlf, String word)
+            throws IOException {
+        String statement = "SELECT E'%s', 'two\nlines', 'windows\r\nlines'".formatted(word);
+        String rows = (word + "\t\\N\n").repeat(5000);
+        String dump = whole(
+                "SET client_encoding = '%s';\n%s;\nCOPY t FROM stdin;\n%s\\.".formatted(declared, statement, rows));
+
+        String file = (mark ? "\uFEFF" : "") + (crlf ? dump.replace("\n", "\r\n") : dump);
+
+        assertEquals(List.of(statement, "COPY t FROM stdin", rows), read(saved(file, saved)));
+    }
+
+    @Test
+    void textThatDoesNotFitItsEncodingIsRefused() {
+        Charset latin1 = Charset.forName("ISO-8859-1");
+        assertRefused("line 2: the text is not valid UTF-8", () -> read(saved("\nSELECT 'ä';", latin1)));
+        assertRefused(
+                "not valid in its encoding",
+                () -> read(saved("SET client_encoding = 'WIN1252'; SELECT '\u0081';", latin1)));
+        assertRefused("--encoding=UTF8", () -> read(utf8("SET client_encoding = 'EUC_JP';")));
+        assertRefused(
+                "line 2: the encoding changes",
+                () -> read(utf8("SET client_encoding = 'UTF8';\nSET client_encoding = 'LATIN1';")));
+    }
+
+    @Test
+    void theCommandsOfPgDumpAndWhatCleanDropsAreLeftOut() throws IOException {
+        String dump = whole("""
+                \\restrict aB3
+                SET row_security = off;
+                DROP DATABASE "My db";
+                CREATE DATABASE "My db";
+                \\unrestrict aB3
+                \\encoding SQL_ASCII
+                \\connect -reuse-previous=on "dbname='My db'"
+                CREATE OR REPLACE VIEW public.v AS
+                SELECT
+                    NULL::integer AS id;
+                ALTER TABLE ONLY public.t DROP CONSTRAINT t_pkey;
+                SELECT pg_catalog.lo_unlink('16529');
+                DROP TABLE public.t;
+                CREATE TABLE public.t ();
+                \\connect -reuse-previous=on "dbname='My db'"
+                DROP TABLE public.t;
+                """);
+
+        assertEquals(
+                List.of(
+                        "SET row_security = off",
+                        "CREATE DATABASE \"My db\"",
+                        "CREATE TABLE public.t ()",
+                        "DROP TABLE public.t"),
+                read(utf8(dump)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\\! echo secret",
+                "\\!secret",
+                "\\i secret.sql",
+                "\\copy t FROM PROGRAM 'secret'",
+                "\\set secret `id`",
+                "SELECT 1; \\o secret",
+                "\\restrict a \\! secret",
+                "\\encoding LATIN1",
+                "\\connect shop postgres secret",
+                "\\connect postgres://a:secret@db/shop",
+                "\\connect -reuse-previous=on \"dbname='a'\" \\! secret"
+            })
+    void everyOtherPsqlCommandIsRefusedWithItsLine(String command) {
+        String message = assertRefused("line 5: \\", () -> read(utf8(whole("SET a = 1;\n" + command))));
+
+        assertFalse(message.contains("secret"), message);
+    }
+
+    @Test
+    void aFileOfSeveralDatabasesIsRefused() {
+        assertRefused("pg_dumpall", () -> read(utf8("--\n-- PostgreSQL database cluster dump\n--\nCREATE ROLE a;")));
+        assertRefused("line 2: \\connect changes", () -> read(utf8("\\connect a\n\\connect b")));
+        assertRefused("line 2: \\connect changes", () -> read(utf8("CREATE TABLE t ();\n\\connect b")));
+    }
+
+    @Test
+    void aDumpCutOffAnywhereBeforeItsLastCommentIsTruncated() {
+        String dump = whole("SET a = 1;\nCOPY t FROM stdin;\n1\n\\.\n\nALTER TABLE t OWNER TO a;");
+
+        for (int end = dump.indexOf("SET"); end < dump.indexOf("complete"); end++) {
+            String cut = dump.substring(0, end);
+            assertRefused("truncated", () -> read(utf8(cut)));
+        }
+    }
+
+    private static InputStream saved(String text, Charset charset) {
+        return new ByteArrayInputStream(text.getBytes(charset));
+    }
+}

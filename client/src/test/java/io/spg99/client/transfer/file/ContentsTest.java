@@ -1,0 +1,143 @@
+package io.spg99.client.transfer.file;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.TargetFacts;
+import io.spg99.client.transfer.dump.DumpScript;
+import io.spg99.client.transfer.dump.ScriptText;
+import io.spg99.client.transfer.dump.Statement;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ContentsTest {
+
+    private static final ImportOptions ALL = new ImportOptions(1, List.of(), List.of());
+
+    private static DumpScript script(String text, ImportOptions options) throws IOException {
+        return new DumpScript(
+                ScriptText.exact(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8))),
+                options.excludedSchemas());
+    }
+
+    private static Statement statement(String text) throws IOException {
+        return script(text + ";", ALL).next().orElseThrow();
+    }
+
+    private static String findings(String text, ImportOptions options) throws IOException {
+        return Contents.read(script(text, options), options).findings(TargetFacts.assumed()).stream()
+                .map(Finding::line)
+                .collect(Collectors.joining("\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            ALTER TABLE public.owner OWNER TO "A ""b"                           | RUN         | A "b
+            ALTER TABLE t RENAME COLUMN owner TO other                          | RUN         |
+            CREATE POLICY p ON public.t FOR SELECT TO a, "B" USING (x = 'TO c') | RUN         | a,B
+            CREATE USER MAPPING FOR a SERVER s OPTIONS (password 'x')           | RUN         | a
+            CREATE USER MAPPING FOR public SERVER s                             | RUN         |
+            SET SESSION AUTHORIZATION 'App'                                     | RUN         | App
+            GRANT SELECT(a) ON TABLE public.database TO a WITH GRANT OPTION     | PRIVILEGE   | a
+            GRANT SELECT ON TABLE database.t TO PUBLIC                          | PRIVILEGE   |
+            ALTER DEFAULT PRIVILEGES FOR ROLE a REVOKE ALL ON TYPES FROM b      | PRIVILEGE   | a,b
+            GRANT CONNECT ON DATABASE shop TO a                                 | OF_DATABASE | a
+            ALTER ROLE a IN DATABASE shop SET work_mem TO '8MB'                 | SETTING     | a
+            ALTER DATABASE shop SET search_path TO 'a', 'b'                     | SETTING     |
+            ALTER DATABASE shop CONNECTION LIMIT = 5                            | LEAVE_OUT   |
+            COMMENT ON SUBSCRIPTION s IS 'x'                                    | LEAVE_OUT   |
+            CREATE SCHEMA public                                                | LEAVE_OUT   |
+            CREATE EXTENSION IF NOT EXISTS neon WITH SCHEMA public              | LEAVE_OUT   |
+            ALTER TABLE ONLY s.t ALTER COLUMN a SET (pg_attver=26661968)        | LEAVE_OUT   |
+            ALTER EVENT TRIGGER e DISABLE                                       | LAST        |
+            """)
+    void aStatementHasItsTreatmentAndNamesItsRoles(String text, Treatment treatment, String roles) throws IOException {
+        assertEquals(treatment, Treatment.of(statement(text), ALL));
+        assertEquals(roles == null ? "" : roles, String.join(",", NamedRoles.in(statement(text))));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            CREATE UNLOGGED TABLE s.t ()                                 | CREATE  TABLE s.t ()
+            SET SESSION AUTHORIZATION "A"                                | SET ROLE "A"
+            SET SESSION AUTHORIZATION 'postgres'                         | RESET ROLE
+            RESET SESSION AUTHORIZATION                                  | RESET ROLE
+            ALTER TABLE t ALTER COLUMN a SET (pg_attver=1, n_distinct=5) | ALTER TABLE t ALTER COLUMN a SET (n_distinct=5)
+            """)
+    void whatTheOwnerCannotRunIsRewritten(String text, String sent) throws IOException {
+        assertEquals(sent, Treatment.sql(statement(text), Roles.named(List.of("A", "postgres"))));
+    }
+
+    @Test
+    void theCheckNamesWhatWillNotCarryOver() throws IOException {
+        String findings = findings("""
+                -- Dumped from database version 18.1
+                CREATE DATABASE shop WITH ENCODING = 'LATIN1' LOCALE = 'de_DE' TABLESPACE = slow;
+                CREATE EXTENSION IF NOT EXISTS timescaledb WITH SCHEMA public;
+                CREATE FUNCTION public.fast() RETURNS integer LANGUAGE c AS 'fast', 'fast';
+                CREATE FUNCTION public.plain() RETURNS text LANGUAGE sql AS $$ SELECT '' COLLATE pg_catalog.unused $$;
+                SET default_tablespace = quick;
+                CREATE UNLOGGED TABLE public.cache (key text COLLATE pg_catalog."sv_SE");
+                ALTER TABLE public.cache OWNER TO app;
+                GRANT ALL ON TABLE public.cache TO postgres;
+                CREATE SUBSCRIPTION feed CONNECTION 'password=secret' PUBLICATION p;
+                """, ALL);
+
+        for (String part : List.of(
+                "PostgreSQL 18",
+                "encoding LATIN1",
+                "locale de_DE",
+                "tablespaces: quick, slow.",
+                "blocker (extension): These extensions do not work here: timescaledb.",
+                "blocker (object): Only a superuser can create these objects: function public.fast.",
+                "locale: sv_SE.",
+                "ordinary tables: public.cache.",
+                "arrive without them: app.",
+                "place of these roles: postgres.",
+                "left out: subscription feed.")) {
+            assertTrue(findings.contains(part), () -> part + " is not in:\n" + findings);
+        }
+        assertFalse(findings.contains("secret"), findings);
+    }
+
+    @Test
+    void excludedSchemasAndExtensionsBlockNothing() throws IOException {
+        String findings = findings("""
+                CREATE EXTENSION IF NOT EXISTS pg_cron WITH SCHEMA pg_catalog;
+                -- Name: fast(); Type: FUNCTION; Schema: My tools; Owner: a
+                CREATE FUNCTION "My tools".fast() RETURNS integer LANGUAGE c AS 'fast', 'fast';
+                -- Name: SCHEMA "My tools"; Type: ACL; Schema: -; Owner: a
+                GRANT USAGE ON SCHEMA "My tools" TO inside;
+                -- Name: TABLE t; Type: ACL; Schema: public; Owner: a
+                GRANT SELECT ON TABLE public.t TO outside;
+                """, new ImportOptions(1, List.of("My tools", "typo"), List.of("pg_cron")));
+
+        assertFalse(findings.contains("blocker"), findings);
+        assertTrue(findings.contains("These roles are created: outside."), findings);
+        assertTrue(findings.contains("excluded names: typo."), findings);
+    }
+
+    @Test
+    void aDumpWithoutSchemaIsRefused() throws IOException {
+        assertTrue(findings("COPY public.t FROM stdin;\n1\n\\.\n", ALL).contains("blocker (file)"));
+    }
+
+    @Test
+    void rowsAreComparedOnlyIfTheFileTellsTheirNumber() throws IOException {
+        String table = "CREATE TABLE s.t (a int); INSERT INTO s.t VALUES (1), (2); INSERT INTO s.t DEFAULT VALUES;";
+        assertFalse(findings(table, ALL).contains("not compared"));
+        for (String more : List.of("DELETE FROM s.t;", "INSERT INTO s.t SELECT 1;", "SELECT s.fill();")) {
+            assertTrue(findings(table + more, ALL).contains("not compared"), more);
+        }
+    }
+}

@@ -144,4 +144,10 @@ on_subscription_log(ErrorData *error)
         secret = strstr(error->message, " at or near ");
     if (secret != NULL)
         *secret = '\0';
+    /* With disable_on_error, a worker has just committed that change, and the database may now sleep. */
+    if (error->elevel == LOG && error->funcname != NULL && strcmp(error->funcname, "DisableSubscriptionAndExit") == 0)
+    {
+        note_any_role_changed();
+        publish_logins(true);
+    }
 }

@@ -12,10 +12,11 @@ import io.spg99.client.transfer.follow.LiveSource;
 import io.spg99.client.transfer.follow.SourceObjects;
 import io.spg99.client.transfer.follow.TimedOut;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** {@code spg99 db import --follow} and {@code spg99 db cutover}. Their declarations are in {@link DatabaseCommands}. */
+/** {@code spg99 db import --follow} and {@code spg99 db cutover}. {@link DatabaseCommands} declares them. */
 final class FollowCommands {
 
     private FollowCommands() {}
@@ -66,7 +67,8 @@ final class FollowCommands {
         long lag = new Following(new ImportApi(call), source, progress).catchUp();
         call.output()
                 .text(
-                        "%1$s is following its source. Lag: %2$s. To move, stop the application and run 'spg99 db cutover %1$s'."
+                        ("%1$s is following its source. Lag: %2$s. To move, stop the application and run"
+                                        + " 'spg99 db cutover %1$s'.")
                                 .formatted(call.database(), Progress.bytes(lag)),
                         Json.object().with("status", Target.FOLLOWING).with("lag_bytes", lag));
     }
@@ -118,17 +120,22 @@ final class FollowCommands {
 
     /** Cleans the source of a database that is about to be deleted, or says what remains there. */
     static void beforeDeletion(Call call, Json database) {
+        boolean follows = database.get(ImportApi.FIELD).get("status").text().equals(Target.FOLLOWING);
+        remains(database).ifPresent(remains -> call.caller().say(follows ? giveUp(call, remains) : remains));
+    }
+
+    /** Says what remains at the sources of databases that are deleted together. */
+    static void sayWhatRemains(Call call, List<Json> databases) {
+        databases.forEach(database -> remains(database).ifPresent(call.caller()::say));
+    }
+
+    /** A command that has failed has cleaned the source, or has said what remains. A killed one still looks running. */
+    private static Optional<String> remains(Json database) {
         Json mark = database.get(ImportApi.FIELD);
-        if (!mark.get("source").text().endsWith(LiveSource.SUFFIX)) {
-            return;
-        }
-        String remains = SourceObjects.of(database.get("id").text()).howToRemove(sourceOf(mark));
-        // A command that is running, or that has failed, cleans the source itself.
-        switch (mark.get("status").text()) {
-            case Target.FOLLOWING -> call.caller().say(giveUp(call, remains));
-            case "interrupted" -> call.caller().say(remains);
-            default -> {}
-        }
+        return mark.get("source").text().endsWith(LiveSource.SUFFIX)
+                        && !mark.get("status").text().equals(Target.FAILED)
+                ? Optional.of(SourceObjects.of(database.get("id").text()).howToRemove(sourceOf(mark)))
+                : Optional.empty();
     }
 
     private static String giveUp(Call call, String remains) {

@@ -76,7 +76,9 @@ final class TenantCommands {
                         call.argument(0),
                         cascade.isEmpty() ? "" : " with all of its databases",
                         call.api().server().url()));
+        List<Json> databases = cascade.isEmpty() ? List.of() : call.api().all(path(call) + "/dbs");
         call.output().one(call.api().call("DELETE", Api.query(path(call), "cascade", cascade), Json.NULL));
+        FollowCommands.sayWhatRemains(call, databases);
     }
 
     private static void rotate(Call call) {

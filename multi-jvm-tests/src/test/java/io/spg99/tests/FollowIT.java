@@ -105,27 +105,7 @@ class FollowIT {
             load = load(source);
             awaitFollowing(source);
 
-            assertEquals(5, cutover("--timeout", "1s").await().exitCode(), "the source is not quiet");
-            // A cutover that is interrupted at its last step leaves the subscription disabled.
-            try (Connection copy = cli.connectAsImport(NAME);
-                    Statement statement = copy.createStatement()) {
-                statement.execute("ALTER SUBSCRIPTION " + FirstColumn.text(copy, "SELECT subname FROM pg_subscription")
-                        + " DISABLE");
-            }
-            Cli.Running cutover = cutover();
-            await("the cutover waits", () -> Files.readString(cutover.err()).contains("until the source is quiet"));
-            // An open transaction keeps the source from counting as quiet while the other writers end.
-            try (Connection last = source.connect(NAME);
-                    Statement statement = last.createStatement()) {
-                last.setAutoCommit(false);
-                statement.execute("INSERT INTO \"Orders\" DEFAULT VALUES");
-                assertTrue(load.isAlive());
-                load.destroy();
-                ledger.stop();
-                Awaitility.await().during(Duration.ofSeconds(1)).until(cutover.process()::isAlive);
-                last.commit();
-            }
-            Cli.Outcome moved = cutover.await().good();
+            Cli.Outcome moved = cutOver(source, load, ledger);
 
             assertEquals(cli.run("dsn", cli.name(NAME)).good().out(), moved.out());
             assertEquals(List.of(), leftAt(source, NAME));
@@ -133,6 +113,35 @@ class FollowIT {
             ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())
                     .verify();
             assertFalse(Files.readString(dev.data().resolve("logs/spg99.log")).contains(SourceServer.PASSWORD));
+        }
+    }
+
+    /** An open transaction keeps the source from counting as quiet until all other writers have ended. */
+    private Cli.Outcome cutOver(SourceServer source, Process load, Ledger ledger) throws Exception {
+        try (Connection last = source.connect(NAME);
+                Statement statement = last.createStatement()) {
+            last.setAutoCommit(false);
+            statement.execute("INSERT INTO \"Orders\" DEFAULT VALUES");
+            assertEquals(5, cutover("--timeout", "1s").await().exitCode(), "the source is not quiet");
+            disableSubscription();
+            Cli.Running cutover = cutover();
+            await("the cutover waits", () -> Files.readString(cutover.err()).contains("until the source is quiet"));
+            assertTrue(load.isAlive());
+            load.destroy();
+            load.waitFor();
+            ledger.stop();
+            Awaitility.await().during(Duration.ofMillis(1500)).until(cutover.process()::isAlive);
+            last.commit();
+            return cutover.await().good();
+        }
+    }
+
+    /** A cutover that is interrupted just before it takes effect leaves it so. */
+    private void disableSubscription() throws SQLException {
+        try (Connection copy = cli.connectAsImport(NAME);
+                Statement statement = copy.createStatement()) {
+            String name = FirstColumn.text(copy, "SELECT subname FROM pg_subscription");
+            statement.execute("ALTER SUBSCRIPTION " + name + " DISABLE");
         }
     }
 
@@ -188,6 +197,9 @@ class FollowIT {
         assertEquals(2, leftAt(source, database).size());
         cli.run("db", "delete", cli.name(NAME), "--yes", "--wait").good();
         assertEquals(List.of(), leftAt(source, database));
+        // Other tests import this server's roles.
+        source.execute("postgres", "DROP DATABASE " + database + " WITH (FORCE)");
+        source.execute("postgres", "DROP ROLE mover");
     }
 
     private Cli.Outcome follow(SourceServer source, String database) throws IOException, InterruptedException {

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers the PostgreSQL processes of a node, which ask before each connection of a subscription. The other side is
- * {@code spg99_owner/sources.c}. A connection to the Unix socket carries one question. Each field ends with a zero byte.
+ * {@code spg99_owner/sources.c}. A connection to the Unix socket carries one question. Each field ends with a zero
+ * byte.
  *
  * <pre>
  * question  host, hostaddr, port      as in the connection string

@@ -218,10 +218,14 @@ class SubscriptionIT {
         assertEquals(generation, database.generation());
         awaitRows();
 
-        database.execute("ALTER SUBSCRIPTION items DISABLE");
+        database.execute(
+                "ALTER SUBSCRIPTION items SET (disable_on_error)",
+                "ALTER TABLE item ADD CONSTRAINT full_up CHECK (false) NOT VALID");
+        insert();
         database.await(json -> json.path("state").asText().equals("stopped"));
         platform.dev().api().call("PATCH", database.path(), "{\"idle_timeout\":\"never\"}");
-        database.execute("ALTER SUBSCRIPTION items ENABLE");
+        database.execute("ALTER TABLE item DROP CONSTRAINT full_up", "ALTER SUBSCRIPTION items ENABLE");
+        awaitRows();
     }
 
     private static String subscribe(String name, String conninfo, String options) {

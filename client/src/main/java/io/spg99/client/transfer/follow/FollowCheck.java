@@ -27,6 +27,8 @@ final class FollowCheck {
 
     private static final String COLUMN = "SELECT FROM pg_attribute a WHERE attrelid = c.oid AND NOT attisdropped";
 
+    private static final String WITHOUT_EQUALITY = "json|xml|point|polygon|box|line|lseg|path|circle";
+
     /** The temporary slot and the lasting one exist together for a moment. */
     private static final int SLOTS_NEEDED = 2;
 
@@ -148,9 +150,10 @@ final class FollowCheck {
                 "Add a primary key, or run ALTER TABLE ... REPLICA IDENTITY FULL at the source.");
         about(
                 PUBLISHED + " AND c.relreplident = 'f'"
-                        + " AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)"
+                        + " AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary"
+                        + " AND indimmediate)"
                         + " AND EXISTS (" + COLUMN
-                        + " AND atttypid::regtype::text ~ '^(json|xml|point|polygon|box|line|lseg|path|circle)(\\[\\])*$')",
+                        + " AND atttypid::regtype::text ~ '^(" + WITHOUT_EQUALITY + ")(\\[\\])*$')",
                 WARNING,
                 "identity",
                 "These tables have no primary key and a column that cannot be compared, such as json, so an update or a"

@@ -81,6 +81,16 @@ final class Link implements AutoCloseable {
         }
     }
 
+    /** Equal row counts would not reveal the updates that a table has missed. */
+    void requirePublished(int tables) throws SQLException {
+        String published =
+                "SELECT count(*) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = ?";
+        if (Sql.number(source, published, objects.name()) != tables) {
+            throw new TransferFailure("the publication %s was changed at the source, so changes may be missing: %s"
+                    .formatted(objects.name(), howToGiveUp(database)));
+        }
+    }
+
     /** Waits until the database has every commit before a position, and reports the lag meanwhile. */
     void await(long position, Deadline deadline) throws SQLException {
         Deadline stalled = Deadline.after(STALL_LIMIT);

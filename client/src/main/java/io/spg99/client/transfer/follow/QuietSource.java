@@ -70,6 +70,7 @@ final class QuietSource {
                 "SELECT srrelid::regclass::text, coalesce(pg_partition_root(srrelid), srrelid::regclass)::text"
                         + " FROM pg_subscription_rel",
                 row -> new Table(row.getString(1), row.getString(2)));
+        link.requirePublished(tables.size());
         catchUp();
         Progress.Step waiting = progress.step("Waiting until the source is quiet");
         try (waiting) {

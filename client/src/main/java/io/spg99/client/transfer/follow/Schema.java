@@ -41,9 +41,10 @@ record Schema(Map<String, String> hashes) {
                         WHEN 'c' THEN 'type ' ELSE 'table ' END || name,
                     (CASE relkind WHEN 'r' THEN oid END, relpersistence, relowner, relacl, relrowsecurity,
                         relforcerowsecurity, relpartbound,
-                        ARRAY(SELECT (attnum, attname, atttypid, atttypmod, attcollation, attnotnull, attidentity, attacl,
-                                (SELECT adbin FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum))
-                            FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum),
+                        ARRAY(SELECT (attnum, attname, atttypid, atttypmod, attcollation, attnotnull, attidentity,
+                                attacl, (SELECT adbin FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum))
+                            FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+                            ORDER BY attnum),
                         ARRAY(SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid ORDER BY inhseqno),
                         ARRAY(SELECT md5(ev_action::text) FROM pg_rewrite WHERE ev_class = c.oid ORDER BY rulename),
                         (SELECT s FROM pg_sequence s WHERE seqrelid = c.oid))::text
@@ -53,12 +54,14 @@ record Schema(Map<String, String> hashes) {
                 UNION ALL SELECT 'constraint ' || conname || coalesce(' of ' || c.name, ''),
                         (contype, conkey, confrelid, confkey, confupdtype, confdeltype, condeferrable, conbin)::text
                     FROM pg_constraint JOIN n ON n.oid = connamespace LEFT JOIN c ON c.oid = conrelid
-                UNION ALL SELECT 'trigger ' || tgname || ' of ' || name, (tgfoid, tgtype, tgenabled, tgargs, tgqual)::text
+                UNION ALL SELECT 'trigger ' || tgname || ' of ' || name,
+                        (tgfoid, tgtype, tgenabled, tgargs, tgqual)::text
                     FROM c JOIN pg_trigger ON tgrelid = c.oid WHERE NOT tgisinternal
                 UNION ALL SELECT 'policy ' || polname || ' of ' || name, (polcmd, polroles, polqual, polwithcheck)::text
                     FROM c JOIN pg_policy ON polrelid = c.oid
                 UNION ALL SELECT 'function ' || nspname || '.' || proname,
-                        (proargtypes, prorettype, prosrc, proconfig, prosecdef, proacl, to_jsonb(p) -> 'prosqlbody')::text
+                        (proargtypes, prorettype, prosrc, proconfig, prosecdef, proacl,
+                            to_jsonb(p) -> 'prosqlbody')::text
                     FROM pg_proc p JOIN n ON n.oid = pronamespace WHERE %s
                 UNION ALL SELECT 'type ' || nspname || '.' || typname, (typbasetype, typnotnull, typdefault,
                         ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder))::text

@@ -3,6 +3,7 @@ package io.spg99.client.transfer.follow;
 import io.spg99.client.transfer.Background;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -62,6 +63,11 @@ final class StartingPoint implements AutoCloseable {
 
     /** Creates the lasting slot at the same position. */
     void keep(Connection source) throws SQLException {
+        if (Sql.strings(source, "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ?", temporaryName())
+                .isEmpty()) {
+            throw new TransferFailure("the source has restarted or ended the import's connection during the copy, so"
+                    + " the changes since its beginning are no longer available");
+        }
         Sql.strings(source, "SELECT pg_copy_logical_replication_slot(?::name, ?::name, false)", temporaryName(), name);
     }
 

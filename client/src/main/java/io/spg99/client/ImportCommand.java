@@ -22,7 +22,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** {@code spg99 db import}. Its declaration is in {@link DatabaseCommands}, so other commands do not load this class. */
+/**
+ * {@code spg99 db import}. Its declaration is in {@link DatabaseCommands}, so other commands do not load this class.
+ */
 final class ImportCommand {
 
     private static final int MAX_JOBS = 32;

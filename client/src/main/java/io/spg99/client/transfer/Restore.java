@@ -44,7 +44,8 @@ public final class Restore {
     private static final Pattern EXTENSION = Pattern.compile("(?:EXTENSION -|COMMENT - EXTENSION) \"?([^\" ]+).*");
 
     private static final String UNLOGGED = """
-            SELECT format('ALTER %s %s SET LOGGED', CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, oid::regclass)
+            SELECT format('ALTER %s %s SET LOGGED', CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END,
+                oid::regclass)
             FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S') AND pg_has_role(relowner, 'USAGE')
             ORDER BY relkind DESC""";
 

@@ -38,10 +38,13 @@ record Role(
                 """
                 SELECT rolname, rolsuper OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()),
                        rolcanlogin, rolinherit, rolcreaterole, rolconnlimit,
-                       concat_ws(' ', CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,
-                           CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END),
+                       concat_ws(' ', CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreatedb THEN 'CREATEDB'
+                           END,
+                           CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS'
+                               END),
                        rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid')
-                FROM %s ORDER BY rolname""".formatted(passwords ? "rolpassword" : "NULL", passwords ? "pg_authid" : "pg_roles"),
+                FROM %s ORDER BY rolname""".formatted(passwords ? "rolpassword" : "NULL",
+                    passwords ? "pg_authid" : "pg_roles"),
                 row -> new Role(
                         row.getString(1),
                         row.getBoolean(2),

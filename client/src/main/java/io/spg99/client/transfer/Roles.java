@@ -24,7 +24,9 @@ import java.util.stream.Collectors;
  */
 public final class Roles {
 
-    /** The administrators of PostgreSQL itself, RDS, Neon, Supabase, Cloud SQL, Azure, DigitalOcean, Aiven and SPG99. */
+    /**
+     * The administrators of PostgreSQL itself, RDS, Neon, Supabase, Cloud SQL, Azure, DigitalOcean, Aiven and SPG99.
+     */
     private static final Pattern ADMINISTRATORS = Pattern.compile("postgres|rds_\\w+|rds\\w*admin|rdstopmgr"
             + "|neon_\\w+|neondb_owner|cloud_admin|supabase_\\w+|dashboard_user|pgbouncer|cloudsql\\w+"
             + "|azure_pg_admin|azure_superuser|azuresu|doadmin|avnadmin|tnt_[a-z0-9]{10}");

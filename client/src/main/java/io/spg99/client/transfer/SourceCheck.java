@@ -29,7 +29,8 @@ final class SourceCheck {
                 UNION ALL SELECT 'pg_cast'::regclass, oid, NULL FROM pg_cast WHERE castmethod = 'b'
             ) AS o (class, oid, schema) LEFT JOIN pg_namespace n ON n.oid = o.schema
             WHERE o.oid >= 16384 AND (n.oid IS NULL OR :copied)
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = o.class AND objid = o.oid AND deptype IN ('e', 'i'))
+                AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = o.class AND objid = o.oid AND deptype IN ('e',
+                    'i'))
             ORDER BY 1""";
 
     /** What version 18 has added to tables, and version 17 cannot read. */
@@ -46,14 +47,17 @@ final class SourceCheck {
                     WHERE contype = 'n' AND conislocal AND NOT attislocal AND NOT relispartition
                 UNION SELECT adrelid, 'uuidv4() or uuidv7()' FROM pg_attrdef
                     WHERE pg_get_expr(adbin, adrelid) ~ '(^|[^.\\w])uuidv[47]\\('
-            ) AS f (relation, feature) JOIN pg_class c ON c.oid = f.relation JOIN pg_namespace n ON n.oid = c.relnamespace
+            ) AS f (relation, feature) JOIN pg_class c ON c.oid = f.relation
+                JOIN pg_namespace n ON n.oid = c.relnamespace
             WHERE :copied ORDER BY 1""";
 
     /** Collations that the source's operating system has provided. PostgreSQL's own have no entries in pg_depend. */
     private static final String COLLATIONS = """
             SELECT DISTINCT l.collname FROM pg_depend d JOIN pg_collation l ON l.oid = d.refobjid,
-                pg_identify_object(d.classid, d.objid, d.objsubid) o LEFT JOIN pg_namespace n ON quote_ident(n.nspname) = o.schema
-            WHERE d.classid <> 0 AND d.refclassid = 'pg_collation'::regclass AND l.collnamespace = 'pg_catalog'::regnamespace
+                pg_identify_object(d.classid, d.objid, d.objsubid) o
+                    LEFT JOIN pg_namespace n ON quote_ident(n.nspname) = o.schema
+            WHERE d.classid <> 0 AND d.refclassid = 'pg_collation'::regclass
+                AND l.collnamespace = 'pg_catalog'::regnamespace
                 AND (n.oid IS NULL OR :copied)""";
 
     /** The column with the locale of ICU or of the built-in provider has had two names. */
@@ -110,7 +114,8 @@ final class SourceCheck {
         return Sql.strings(
                 source, """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            WHERE %s AND %s AND (%s) ORDER BY 1""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"), condition));
+            WHERE %s AND %s AND (%s) ORDER BY 1""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class",
+                "c.oid"), condition));
     }
 
     private void checkExclusions() throws SQLException {

@@ -19,7 +19,7 @@ public final class Target implements AutoCloseable {
     private static final Duration HEARTBEAT = Duration.ofSeconds(2);
 
     /** How long a retry waits for a heartbeat of an import that may have been killed. */
-    private static final Duration SILENCE = HEARTBEAT.multipliedBy(3);
+    private static final Duration SILENCE = HEARTBEAT.multipliedBy(4);
 
     private static final int ERROR_LENGTH = 1000;
 
@@ -75,7 +75,8 @@ public final class Target implements AutoCloseable {
         }
         if (existing.status().isEmpty()) {
             throw new TransferFailure(
-                    "%s already exists, and an import only fills a new database: choose another name, or delete it with 'spg99 db delete %s'"
+                    ("%s already exists, and an import only fills a new database: choose another"
+                            + " name, or delete it with 'spg99 db delete %s'")
                             .formatted(name, name));
         }
         if (existing.status().get().equals(FOLLOWING)) {
@@ -91,7 +92,7 @@ public final class Target implements AutoCloseable {
         long end = System.nanoTime() + SILENCE.toNanos();
         while (System.nanoTime() < end) {
             LockSupport.parkNanos(HEARTBEAT.toNanos() / 4);
-            if (!platform.find().equals(Optional.of(existing))) {
+            if (platform.find().filter(now -> !now.updatedAt().equals(existing.updatedAt())).isPresent()) {
                 throw new TransferFailure(
                         "another import into %s is running: wait for it, or stop it first".formatted(platform.name()));
             }

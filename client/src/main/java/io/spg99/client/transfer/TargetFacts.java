@@ -35,7 +35,8 @@ public final class TargetFacts {
     private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
 
     private static final String LEAVE_OUT =
-            "Leave them out with --exclude-extension, and what uses them with --exclude-schema, or drop them at the source.";
+            "Leave them out with --exclude-extension, and what uses them with --exclude-schema, or"
+                    + " drop them at the source.";
 
     private final boolean known;
     private final Set<String> extensions;

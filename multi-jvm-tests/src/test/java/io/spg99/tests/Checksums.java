@@ -23,24 +23,21 @@ public final class Checksums {
     private static final String SCHEMA = """
             WITH r AS (%s), s AS (SELECT * FROM pg_namespace n WHERE %s AND nspname <> 'public'),
             f AS (SELECT p.* FROM pg_proc p JOIN s ON s.oid = pronamespace
-                  WHERE NOT EXISTS (SELECT FROM pg_depend WHERE objid = p.oid AND deptype IN ('e', 'i'))),
+                WHERE NOT EXISTS (SELECT FROM pg_depend WHERE objid = p.oid AND deptype IN ('e', 'i'))),
             acl (object, acl, owner) AS (
                 SELECT oid::regclass::text, relacl, relowner FROM r
-                UNION ALL SELECT r.oid::regclass || '.' || attname, attacl, relowner FROM r
-                    JOIN pg_attribute ON attrelid = r.oid
+                UNION ALL SELECT r.oid::regclass || '.' || attname, attacl, relowner
+                    FROM r JOIN pg_attribute ON attrelid = r.oid
                 UNION ALL SELECT nspname::text, nspacl, nspowner FROM s
                 UNION ALL SELECT oid::regprocedure::text, coalesce(proacl, acldefault('f', proowner)), proowner FROM f
                 UNION ALL SELECT 'large object ' || oid, lomacl, lomowner FROM pg_largeobject_metadata
                 UNION ALL SELECT concat_ws(' ', 'default', defaclrole::regrole, defaclnamespace::regnamespace,
-                    defaclobjtype),
-                    defaclacl, 0 FROM pg_default_acl)
+                    defaclobjtype), defaclacl, 0 FROM pg_default_acl)
             SELECT concat_ws(' ', 'relation', oid::regclass, relkind, relowner::regrole, relrowsecurity,
-                relforcerowsecurity,
-                pg_get_expr(relpartbound, oid), obj_description(oid, 'pg_class')) FROM r
+                relforcerowsecurity, pg_get_expr(relpartbound, oid), obj_description(oid, 'pg_class')) FROM r
             UNION ALL SELECT concat_ws(' ', 'column', r.oid::regclass, attname, format_type(atttypid, atttypmod),
-                attnotnull,
-                    attidentity, attgenerated, attcollation::regcollation, pg_get_expr(adbin, adrelid),
-                        col_description(r.oid, attnum))
+                    attnotnull, attidentity, attgenerated, attcollation::regcollation, pg_get_expr(adbin, adrelid),
+                    col_description(r.oid, attnum))
                 FROM r JOIN pg_attribute ON attrelid = r.oid AND attnum > 0 AND NOT attisdropped
                 LEFT JOIN pg_attrdef ON adrelid = r.oid AND adnum = attnum WHERE relkind NOT IN ('i', 'I')
             UNION ALL SELECT pg_get_indexdef(oid) FROM r WHERE relkind IN ('i', 'I')
@@ -53,19 +50,17 @@ public final class Checksums {
             UNION ALL SELECT concat_ws(' ', 'type', t.oid::regtype, typtype, typowner::regrole,
                     ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder))
                 FROM pg_type t JOIN s ON s.oid = typnamespace WHERE typtype IN ('d', 'e', 'r')
-            UNION ALL SELECT concat_ws(' ', 'schema', nspname, nspowner::regrole, obj_description(oid,
-                'pg_namespace')) FROM s
-            UNION ALL SELECT concat_ws(' ', 'extension', extname, nspname) FROM pg_extension
-                JOIN s ON s.oid = extnamespace
+            UNION ALL SELECT concat_ws(' ', 'schema', nspname, nspowner::regrole, obj_description(oid, 'pg_namespace'))
+                FROM s
+            UNION ALL SELECT concat_ws(' ', 'extension', extname, nspname)
+                FROM pg_extension JOIN s ON s.oid = extnamespace
             UNION ALL SELECT concat_ws(' ', 'statistics', stxname, stxowner::regrole) FROM pg_statistic_ext
             UNION ALL SELECT concat_ws(' ', 'sequence', schemaname, sequencename, increment_by, last_value)
                 FROM pg_sequences
-            UNION ALL SELECT concat_ws(' ', 'large object', oid, lomowner::regrole, obj_description(oid,
-                'pg_largeobject'))
-                FROM pg_largeobject_metadata
+            UNION ALL SELECT concat_ws(' ', 'large object', oid, lomowner::regrole,
+                obj_description(oid, 'pg_largeobject')) FROM pg_largeobject_metadata
             UNION ALL SELECT concat_ws(' ', 'privilege', object, privilege_type, grantee::regrole, grantor::regrole,
-                is_grantable)
-                FROM acl, aclexplode(acl) WHERE grantee <> owner AND privilege_type <> 'MAINTAIN'
+                is_grantable) FROM acl, aclexplode(acl) WHERE grantee <> owner AND privilege_type <> 'MAINTAIN'
             """.formatted(RELATIONS, OWN);
 
     private Checksums() {}
@@ -95,7 +90,7 @@ public final class Checksums {
         return lines(
                         statement,
                         ("SELECT count(*) || ' ' || coalesce(sum(('x' || left(md5(convert_to(%s,"
-                                + " 'UTF8')), 15))::bit(60)::bigint), 0) FROM %s")
+                                        + " 'UTF8')), 15))::bit(60)::bigint), 0) FROM %s")
                                 .formatted(text, rows))
                 .getFirst();
     }

@@ -90,6 +90,7 @@ class ImportIT {
                 DROP SCHEMA public; CREATE SCHEMA public; GRANT ALL ON SCHEMA public TO PUBLIC;
                 CREATE MATERIALIZED VIEW public.all_notes AS SELECT body FROM shop.note;
                 CREATE ROLE shop_auditor CREATEROLE VALID UNTIL '2100-01-01 UTC' IN ROLE pg_read_all_data;
+                REVOKE EXECUTE ON FUNCTION extensions.show_trgm FROM PUBLIC;
                 CREATE EXTENSION postgres_fdw SCHEMA extensions;
                 CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'elsewhere.invalid');
                 CREATE USER MAPPING FOR shop_staff SERVER elsewhere OPTIONS (user 'staff');
@@ -97,7 +98,8 @@ class ImportIT {
 
         Cli.Outcome outcome = start(source, database).await().good();
 
-        assertContains(outcome.err(), "Every table has as many rows as at the source");
+        assertContains(
+                outcome.err(), "Every table has as many rows as at the source", "no effect on an extension's objects");
         assertTrue(cli.show(database).get("import").isNull());
         assertSameRows(source, database);
         try (Connection old = source.connect(database);
@@ -113,7 +115,8 @@ class ImportIT {
             assertEquals(List.of(), FirstColumn.strings(copy, """
                     SELECT relname FROM pg_class WHERE relnamespace = 'shop'::regnamespace AND reltuples < 0
                         AND relkind IN ('r', 'p', 'm')
-                    UNION ALL SELECT rolname FROM pg_roles WHERE rolname IN ('postgres', 'supabase_admin', 'rds_superuser')"""));
+                    UNION ALL SELECT rolname FROM pg_roles
+                        WHERE rolname IN ('postgres', 'supabase_admin', 'rds_superuser')"""));
             assertEquals("t t 2100", FirstColumn.text(copy, """
                     SELECT concat_ws(' ', rolcreaterole, pg_has_role(oid, 'pg_read_all_data', 'USAGE'),
                         extract(year FROM rolvaliduntil AT TIME ZONE 'UTC'))
@@ -189,7 +192,8 @@ class ImportIT {
         source.createDatabase("checked", "ENCODING 'LATIN1' LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'");
         source.execute("checked", """
                 CREATE EXTENSION file_fdw; CREATE EXTENSION citext;
-                CREATE ROLE checked_old LOGIN BYPASSRLS PASSWORD 'md5d41d8cd98f00b204e9800998ecf8427e' IN ROLE pg_checkpoint;
+                CREATE ROLE checked_old LOGIN BYPASSRLS PASSWORD 'md5d41d8cd98f00b204e9800998ecf8427e'
+                    IN ROLE pg_checkpoint;
                 CREATE COLLATION pg_catalog."xx_XX" FROM "C";
                 CREATE UNLOGGED TABLE cache (id int);
                 CREATE TABLE item (name text COLLATE "xx_XX", size int GENERATED ALWAYS AS (1) VIRTUAL) TABLESPACE fast;
@@ -235,6 +239,20 @@ class ImportIT {
         }
     }
 
+    @Test
+    void givenAnExtensionThatTheBuildLacks_thenTheImportNamesTheCommandThatHelps() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("vectors", "");
+        source.execute("vectors", "CREATE EXTENSION vector");
+
+        assertContains(start(source, "vectors", "--check").await().good().out(), "vector", "'spg99 postgres add'");
+        Cli.Outcome outcome = start(source, "vectors").await();
+
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        assertContains(outcome.err(), "lacks these extensions: vector", "'spg99 postgres add'");
+        assertUnfinished("vectors", "failed");
+    }
+
     /** Creates a source whose rows cannot be loaded until the function stall is replaced. */
     private static void createStalling(SourceServer source, String database) throws SQLException {
         source.createDatabase(database, "");
@@ -242,7 +260,8 @@ class ImportIT {
                 CREATE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT pg_sleep(0) IS NOT NULL';
                 CREATE TABLE item (id int PRIMARY KEY CHECK (public.stall()));
                 INSERT INTO item SELECT generate_series(1, 100);
-                CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT pg_sleep(600) IS NOT NULL'""");
+                CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql
+                    AS 'SELECT pg_sleep(600) IS NOT NULL'""");
     }
 
     private void awaitStalled(String database, Cli.Running running) {

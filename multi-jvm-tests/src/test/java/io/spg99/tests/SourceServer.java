@@ -65,7 +65,7 @@ public final class SourceServer implements AutoCloseable {
         return new SourceServer(major, settings);
     }
 
-    /** Returns a server that all tests of this JVM share, so they must not restart it, and must name their own objects. */
+    /** All tests of this JVM share this server, so they must not restart it, and need names of their own. */
     public static synchronized SourceServer shared(int major) throws IOException {
         SourceServer server = SHARED.get(major);
         if (server == null) {

@@ -31,7 +31,8 @@ public final class Analysis {
             String analyzed = """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
             WHERE c.relkind IN ('r', 'p', 'm') AND NOT c.relispartition AND %s AND %s
-                ORDER BY c.relpages DESC""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"));
+            ORDER BY c.relpages DESC
+            """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"));
             for (String table : Sql.strings(connection, analyzed)) {
                 tasks.add(own -> Sql.execute(own, "ANALYZE " + table));
             }

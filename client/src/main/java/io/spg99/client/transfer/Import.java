@@ -30,10 +30,9 @@ public final class Import {
                 return result;
             } catch (RuntimeException e) {
                 target.fail(String.valueOf(e.getMessage()));
-                progress.say(
-                        ("The import has failed, so %s stays closed to applications. Run the command"
+                progress.say(("The import has failed, so %s stays closed to applications. Run the command"
                                 + " again to start over, or remove the database with 'spg99 db delete %s'.")
-                                .formatted(target.name(), target.name()));
+                        .formatted(target.name(), target.name()));
                 throw e;
             }
         }

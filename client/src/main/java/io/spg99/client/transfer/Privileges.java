@@ -8,6 +8,8 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
 import org.postgresql.core.Encoding;
@@ -23,6 +25,9 @@ public final class Privileges {
 
     /** The object is the platform's, or a function or view that another version of an extension had. */
     private static final List<String> SKIPPED_STATES = List.of("42501", "42883", "42P01");
+
+    /** PostgreSQL only warns if the user has some privilege on the object, but may not grant or revoke this one. */
+    private static final List<String> WITHOUT_EFFECT = List.of("01006", "01007");
 
     private final Connection connection;
     private Charset charset = StandardCharsets.UTF_8;
@@ -51,7 +56,7 @@ public final class Privileges {
 
     public void report(Progress progress) {
         if (skipped > 0) {
-            progress.say("%d privileges on objects of extensions or of the platform are left out. The first: %s"
+            progress.say("GRANT and REVOKE have no effect on an extension's objects (%d statements). The first: %s"
                     .formatted(skipped, firstReason));
         }
     }
@@ -93,15 +98,26 @@ public final class Privileges {
 
     /** Passes over a privilege that cannot be granted here. */
     public void grant(String statement) throws SQLException {
-        try {
-            Sql.execute(connection, statement);
+        try (Statement sent = connection.createStatement()) {
+            sent.setEscapeProcessing(false);
+            sent.execute(statement);
+            for (SQLWarning warning = sent.getWarnings(); warning != null; warning = warning.getNextWarning()) {
+                if (WITHOUT_EFFECT.contains(String.valueOf(warning.getSQLState()))) {
+                    skip(String.valueOf(warning.getMessage()));
+                    break;
+                }
+            }
         } catch (SQLException e) {
             if (!SKIPPED_STATES.contains(String.valueOf(e.getSQLState()))) {
                 throw e;
             }
-            if (skipped++ == 0) {
-                firstReason = TransferFailure.reason(e);
-            }
+            skip(TransferFailure.reason(e));
+        }
+    }
+
+    private void skip(String reason) {
+        if (skipped++ == 0) {
+            firstReason = reason;
         }
     }
 }

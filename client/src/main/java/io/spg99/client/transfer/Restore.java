@@ -50,8 +50,8 @@ public final class Restore {
             ORDER BY relkind DESC""";
 
     /**
-     * The tables whose policies would stop the refresh of a materialized view that a superuser has owned. There are none
-     * if another role owns such a view, because that role must not get rows that its policies hide.
+     * The tables whose policies would stop the refresh of a materialized view that a superuser has owned. There are
+     * none if another role owns such a view, because that role must not get rows that its policies hide.
      */
     private static final String FORCED = """
             SELECT oid::regclass::text FROM pg_class WHERE relforcerowsecurity AND pg_has_role(relowner, 'USAGE')

@@ -33,18 +33,18 @@ record Role(
     static List<Role> all(Connection source) throws SQLException {
         // Managed services hide pg_authid even from their administrators.
         boolean passwords = Sql.number(source, "SELECT has_table_privilege('pg_authid', 'SELECT')::int") == 1;
+        String query = """
+                SELECT rolname, rolsuper OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()),
+                    rolcanlogin, rolinherit, rolcreaterole, rolconnlimit,
+                    concat_ws(' ',
+                        CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,
+                        CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END),
+                    rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid')
+                FROM %s ORDER BY rolname
+                """.formatted(passwords ? "rolpassword" : "NULL", passwords ? "pg_authid" : "pg_roles");
         return Sql.list(
                 source,
-                """
-                SELECT rolname, rolsuper OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()),
-                       rolcanlogin, rolinherit, rolcreaterole, rolconnlimit,
-                       concat_ws(' ', CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreatedb THEN 'CREATEDB'
-                           END,
-                           CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS'
-                               END),
-                       rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid')
-                FROM %s ORDER BY rolname""".formatted(passwords ? "rolpassword" : "NULL",
-                    passwords ? "pg_authid" : "pg_roles"),
+                query,
                 row -> new Role(
                         row.getString(1),
                         row.getBoolean(2),

@@ -29,8 +29,8 @@ final class SourceCheck {
                 UNION ALL SELECT 'pg_cast'::regclass, oid, NULL FROM pg_cast WHERE castmethod = 'b'
             ) AS o (class, oid, schema) LEFT JOIN pg_namespace n ON n.oid = o.schema
             WHERE o.oid >= 16384 AND (n.oid IS NULL OR :copied)
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = o.class AND objid = o.oid AND deptype IN ('e',
-                    'i'))
+                AND NOT EXISTS (SELECT FROM pg_depend
+                    WHERE classid = o.class AND objid = o.oid AND deptype IN ('e', 'i'))
             ORDER BY 1""";
 
     /** What version 18 has added to tables, and version 17 cannot read. */
@@ -114,8 +114,8 @@ final class SourceCheck {
         return Sql.strings(
                 source, """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-            WHERE %s AND %s AND (%s) ORDER BY 1""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class",
-                "c.oid"), condition));
+            WHERE %s AND %s AND (%s) ORDER BY 1
+            """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"), condition));
     }
 
     private void checkExclusions() throws SQLException {
@@ -146,6 +146,12 @@ final class SourceCheck {
                     "version",
                     "Databases here run PostgreSQL 17, which lacks what these tables use",
                     "Change them at the source."));
+            findings.addAll(Finding.about(
+                    Sql.strings(source, "SELECT defaclrole::regrole FROM pg_default_acl WHERE defaclobjtype = 'L'"),
+                    BLOCKER,
+                    "version",
+                    "PostgreSQL 17 has no default privileges for large objects, which these roles have",
+                    "Revoke them at the source."));
         }
         findings.addAll(Finding.about(
                 relations("c.relrowsecurity AND c.relforcerowsecurity"),

@@ -32,8 +32,8 @@ public record Table(
                        n.nspname || '.' || c.relname, pg_table_size(c.oid) AS bytes, pg_indexes_size(c.oid),
                        greatest(c.reltuples, 1)::bigint, c.relrowsecurity AND c.relforcerowsecurity
                 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                WHERE c.relkind = 'r' AND %s AND %s ORDER BY bytes DESC NULLS LAST,
-                    c.oid""".formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid")),
+                WHERE c.relkind = 'r' AND %s AND %s ORDER BY bytes DESC NULLS LAST, c.oid
+                """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid")),
                 row -> new Table(
                         row.getLong(1),
                         row.getString(2),

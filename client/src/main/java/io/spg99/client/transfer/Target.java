@@ -74,10 +74,9 @@ public final class Target implements AutoCloseable {
             return;
         }
         if (existing.status().isEmpty()) {
-            throw new TransferFailure(
-                    ("%s already exists, and an import only fills a new database: choose another"
+            throw new TransferFailure(("%s already exists, and an import only fills a new database: choose another"
                             + " name, or delete it with 'spg99 db delete %s'")
-                            .formatted(name, name));
+                    .formatted(name, name));
         }
         if (existing.status().get().equals(FOLLOWING)) {
             throw new TransferFailure(
@@ -92,7 +91,9 @@ public final class Target implements AutoCloseable {
         long end = System.nanoTime() + SILENCE.toNanos();
         while (System.nanoTime() < end) {
             LockSupport.parkNanos(HEARTBEAT.toNanos() / 4);
-            if (platform.find().filter(now -> !now.updatedAt().equals(existing.updatedAt())).isPresent()) {
+            if (platform.find()
+                    .filter(now -> !now.updatedAt().equals(existing.updatedAt()))
+                    .isPresent()) {
                 throw new TransferFailure(
                         "another import into %s is running: wait for it, or stop it first".formatted(platform.name()));
             }

@@ -114,7 +114,7 @@ public final class TargetFacts {
                 "collation",
                 known
                         ? "The new database lacks these collations"
-                        : "The import needs these collations, which exist only if the platform's machines have the locale",
+                        : "The import needs these collations, which the platform has only if it has their locale",
                 "At the source, change what uses them to an ICU collation such as \"en-US-x-icu\".");
     }
 

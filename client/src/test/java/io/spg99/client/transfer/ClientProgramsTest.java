@@ -58,7 +58,8 @@ class ClientProgramsTest {
         install("a", 50);
 
         assertEquals(
-                "pg_restore failed: could not execute query: ERROR:  no Command was: CREATE USER MAPPING OPTIONS (password '…",
+                "pg_restore failed: could not execute query: ERROR:  no"
+                        + " Command was: CREATE USER MAPPING OPTIONS (password '…",
                 assertThrows(
                                 TransferFailure.class,
                                 () -> find(50).run("pg_restore", Optional.empty(), List.of(), line -> {}))

@@ -23,15 +23,15 @@ class EndpointTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            postgres://app:s3cret@db.example/shop                                | db.example:5432/shop | app     | s3cret
-            postgresql://app.x:s3cret@db.example:6543/shop?pgbouncer=true&supa=x | db.example:6543/shop | app.x   | s3cret
-            postgres://app:s3cret@x/y#z?@db.example/shop?sslmode=require         | db.example:5432/shop | app     | s3cret@x/y#z?
-            postgres://app:s3cret%40%C3%A4+%@[::1]:5433/my%20shop                | [::1]:5433/my shop   | app     | s3cret@ä+%
-            postgres://db.example/shop?user=app@srv&password=s3cret              | db.example:5432/shop | app@srv | s3cret
-            jdbc:postgresql://db.example:1/shop?user=app&password=s3cret         | db.example:1/shop    | app     | s3cret
-            postgresql+psycopg://app:s3cret@/shop                                | localhost:5432/shop  | app     | s3cret
-            host=db.example  port = 7 dbname='my shop' user=app password=s3cret  | db.example:7/my shop | app     | s3cret
-            user=app password='s3cret \\' \\\\'                                  | localhost:5432/app   | app     | s3cret ' \\
+            postgres://app:s3cret@db/shop | db:5432/shop | app | s3cret
+            postgresql://app.x:s3cret@db:6543/shop?pgbouncer=true&supa=x | db:6543/shop | app.x | s3cret
+            postgres://app:s3cret@x/y#z?@db/shop?sslmode=require | db:5432/shop | app | s3cret@x/y#z?
+            postgres://app:s3cret%40%C3%A4+%@[::1]:5433/my%20shop | [::1]:5433/my shop | app | s3cret@ä+%
+            postgres://db/shop?user=app@srv&password=s3cret | db:5432/shop | app@srv | s3cret
+            jdbc:postgresql://db:1/shop?user=app&password=s3cret | db:1/shop | app | s3cret
+            postgresql+psycopg://app:s3cret@/shop | localhost:5432/shop | app | s3cret
+            host=db  port = 7 dbname='my shop' user=app password=s3cret | db:7/my shop | app | s3cret
+            user=app password='s3cret \\' \\\\' | localhost:5432/app | app | s3cret ' \\
             """)
     void aConnectionStringIsRead(String dsn, String place, String user, String password) {
         assertTrue(Endpoint.isDsn(dsn));

@@ -93,8 +93,8 @@ public final class ImportRows {
             if (!status.equals(UnfinishedImport.FAILED)) {
                 requireNotFailed(connection, databaseId);
             }
-            try (PreparedStatement update = connection.prepareStatement(
-                    "UPDATE catalog.unfinished_import SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
+            try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.unfinished_import"
+                    + " SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
                 update.setString(1, status);
                 update.setString(2, error.orElse(null));
                 update.setTimestamp(3, Timestamp.from(clock.instant()));

@@ -50,8 +50,8 @@ public interface TenantDirectory {
         }
 
         /**
-         * Whether a client with this {@code application_name} may connect. The name is no secret: it keeps applications
-         * from using a partly filled database by mistake.
+         * Whether a client with this {@code application_name} may connect. The name is no secret: it keeps
+         * applications from using a partly filled database by mistake.
          */
         public boolean admits(String applicationName) {
             return !importing || applicationName.equals("spg99-import-" + id);

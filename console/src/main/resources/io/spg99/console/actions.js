@@ -59,6 +59,7 @@ export async function askToDelete(database, then) {
   const branches = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 }));
   const hints = [
     t('delete_database_hint', database),
+    database.import?.status === 'following' && (await import('./moving-in.js')).deleteWarning(database),
     connections > 0 && t('delete_connected', { count: connections }),
     branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
   ];

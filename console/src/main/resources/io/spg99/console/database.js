@@ -43,7 +43,7 @@ const PARTS = {
   logs: ({ tenant, name }) => new LaterPage(async () => new (await import('./logs.js')).LogsPage(tenant, name)),
 };
 
-/** These tabs read the database's contents once, so they are opened again after a restore. */
+/** These tabs read the database's contents once, so they are opened again after a restore or an import. */
 const SHOW_CONTENTS = ['tables', 'roles', 'extensions'];
 
 /**
@@ -107,6 +107,8 @@ export class DatabasePage {
     this.credentials = undefined;
     /** Of a branch, once its module is loaded. @type {import('./origin.js').Origin | undefined} */
     this.origin = undefined;
+    /** Loaded for an unfinished import. @type {typeof import('./moving-in.js') | undefined} */
+    this.movingIn = undefined;
     /** The text of the expiry's field, while it has changes that are not saved. */
     this.expiry = '';
     this.asked = 0;
@@ -199,7 +201,7 @@ export class DatabasePage {
 
   /** @param {Database} database */
   show(database) {
-    const isReplaced = !!this.database && this.database.timeline_id !== database.timeline_id;
+    const isReplaced = !!this.database && (this.database.timeline_id !== database.timeline_id || (!!this.database.import && !database.import));
     this.database = database;
     if (!this.isOpen) {
       return;
@@ -211,6 +213,14 @@ export class DatabasePage {
     }
     this.part?.refresh?.();
     this.loadOrigin();
+    this.loadMovingIn();
+  }
+
+  async loadMovingIn() {
+    if (this.database?.import && !this.movingIn) {
+      this.movingIn = await import('./moving-in.js').catch(() => undefined);
+      update();
+    }
   }
 
   async loadCredentials() {
@@ -251,7 +261,7 @@ export class DatabasePage {
     return html`<header class="title">
         <h1><a href="#/databases?search=${encodeURIComponent(`${this.tenant}/`)}">${this.tenant}</a> / ${database.name} ${database.parent ? nothing : branchTagsView(database)}</h1>
         <div class="actions">
-          ${may('can_create_db') ? html`<button class="quiet" @click=${() => branch(database)}>${t('create_branch')}</button>` : nothing}
+          ${may('can_create_db') && !database.import ? html`<button class="quiet" @click=${() => branch(database)}>${t('create_branch')}</button>` : nothing}
           ${canWake(database) ? html`<button class="primary" @click=${() => wake(database)}>${t('wake')}</button>` : nothing}
           ${canStop(database) ? html`<button class="quiet" @click=${() => stop(database)}>${t('stop')}</button>` : nothing}
           ${may('can_delete')
@@ -260,6 +270,7 @@ export class DatabasePage {
         </div>
       </header>
       ${database.parent ? this.origin?.view(database) : nothing}
+      ${database.import && database.state !== 'deleting' ? this.movingIn?.unfinishedView(database, database.import) : nothing}
       ${database.restoring ? html`<p class="card restoring" role="status">${t('restoring_now')}</p>` : nothing}
       ${this.tabsView(database)} ${this.part ? this.part.view() : this.overview(database)}`;
   }
@@ -299,7 +310,7 @@ export class DatabasePage {
           ? t('h_ready_never')
           : t('h_ready', { idle: database.idle_timeout });
     return html`<section class="card now" aria-live="polite">
-      <p>${stateView(state)} <span>${hint}</span></p>
+      <p>${stateView(state)} <span>${state.startsWith('import_') ? nothing : hint}</span></p>
       ${isLost() ? nothing : this.phasesView(database)}
       ${database.last_error && database.state === 'error' ? html`<p class="problem">${database.last_error}</p>` : nothing}
       <dl class="figures">
@@ -489,6 +500,7 @@ export class DatabasePage {
     /** @type {[string, unknown][]} */
     const facts = [
       ['created', moment(database.created_at)],
+      ['postgres_build', database.postgres_build ?? null],
       ['generation', database.generation],
       ['node', database.worker_id],
       ['wal_end', database.wal_lsn],

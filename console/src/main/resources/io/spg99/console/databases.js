@@ -54,6 +54,9 @@ export class DatabasesPage {
     this.problem = undefined;
     /** Id of the database whose menu is open. */
     this.menu = '';
+    /** Loaded if the list is empty or has an unfinished import. @type {typeof import('./moving-in.js') | undefined} */
+    this.movingIn = undefined;
+    this.exampleTenant = '';
     this.asked = 0;
     /** Something that the list may not tell yet. */
     this.happened = false;
@@ -113,6 +116,7 @@ export class DatabasesPage {
       }
       this.found = found;
       this.problem = undefined;
+      this.loadMovingIn(found);
     } catch (error) {
       if (mine !== this.asked) {
         return;
@@ -123,6 +127,16 @@ export class DatabasesPage {
     this.happened = false;
     this.loadIn(calm ? CALM_MS : REFRESH_MS);
     update();
+  }
+
+  /** A failure needs no message, because the next load tries again. @param {Found} found */
+  async loadMovingIn({ total, items }) {
+    const isEmpty = total === 0 && !this.text && !this.state && may('can_create_db');
+    if (isEmpty || items.some((database) => database.import)) {
+      this.movingIn = await import('./moving-in.js').catch(() => undefined);
+      this.exampleTenant = (isEmpty && (await this.movingIn?.exampleTenant())) || '';
+      update();
+    }
   }
 
   /**
@@ -156,11 +170,11 @@ export class DatabasesPage {
   listView(found) {
     const filtered = this.text !== '' || this.state !== '';
     if (found.total === 0 && !filtered) {
-      return emptyView(
+      return html`${emptyView(
         t('no_databases'),
         t('no_databases_hint'),
         may('can_create_db') ? html`<button class="primary" @click=${askToCreate}>${t('create_database')}</button>` : nothing,
-      );
+      )}${this.exampleTenant ? this.movingIn?.invitationView(this.exampleTenant) : nothing}`;
     }
     const rows = this.sort === COLUMNS[0].sort ? nested(found.items) : found.items.map((database) => ({ database, depth: 0 }));
     // Only a list of all databases shows that a parent is deleted.
@@ -233,6 +247,7 @@ export class DatabasesPage {
         <div class=${depthClass(depth)}>
           <a href=${addressOf(database)}><span>${tenant} / </span>${name}</a>
           ${parent ? html`<small>${t(isGone(parent_id) ? 'branch_of_deleted' : 'branch_of', database)}</small>` : nothing} ${branchTagsView(database)}
+          ${database.import ? this.movingIn?.briefView(database.import) : nothing}
         </div>
       </td>
       <td>${stateView(shownState(database))}</td>
@@ -272,7 +287,7 @@ export class DatabasesPage {
       <button class="quiet small" aria-haspopup="true" aria-expanded=${open} aria-label=${t('more', database)} @click=${toggle}>⋯</button>
       ${open
         ? html`<span class="items">
-            ${may('can_create_db') ? html`<button @click=${then(() => branch(database))}>${t('create_branch')}</button>` : nothing}
+            ${may('can_create_db') && !database.import ? html`<button @click=${then(() => branch(database))}>${t('create_branch')}</button>` : nothing}
             ${may('can_scale')
               ? PROFILES.filter((profile) => profile !== database.target_profile).map(
                   (profile) => html`<button @click=${then(() => scale(database, profile))}>${t('profile_is', { profile: profileText(profile) })}</button>`,

@@ -3,7 +3,7 @@
 import { html, render } from 'lit-html';
 import { addressOf, get } from './api.js';
 import { maySee } from './rights.js';
-import { stateView } from './ui.js';
+import { shownState, stateView } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -29,10 +29,10 @@ export function openFinder() {
     const mine = ++asked;
     const found = await get(`/v2/dbs?sort=tenant&limit=${SHOWN}&search=${encodeURIComponent(text)}`).catch(() => ({ items: [] }));
     if (mine === asked) {
-      const databases = found.items.map((/** @type {Database} */ { tenant, name, state, parent }) => ({
-        text: `${tenant} / ${name}${parent ? ` (${t('branch_of', { parent })})` : ''}`,
-        href: addressOf({ tenant, name }),
-        state,
+      const databases = found.items.map((/** @type {Database} */ database) => ({
+        text: `${database.tenant} / ${database.name}${database.parent ? ` (${t('branch_of', database)})` : ''}`,
+        href: addressOf(database),
+        state: shownState(database),
       }));
       places = [...databases, ...pages(text)];
       chosen = 0;

@@ -6,6 +6,7 @@ import { ago, moment } from './format.js';
 import { holder, mayManageKeys, PERMISSIONS } from './rights.js';
 import { ask, copyButton, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
+import './words-access.js';
 
 /** @typedef {import('./types.js').Key} Key */
 

@@ -5,6 +5,7 @@ import { keyed } from 'lit-html/directives/keyed.js';
 import { addressOf, pathOf } from './api.js';
 import { describeTable, listTables, MAX_LISTED } from './catalog.js';
 import { count, size } from './format.js';
+import { invitationView } from './moving-in.js';
 import { Rows } from './rows.js';
 import { wakeView } from './session.js';
 import { attempt, emptyView, failedView, listView, loadingView, update, valueOf } from './ui.js';
@@ -23,6 +24,8 @@ export class TablesPage {
    * @param {URLSearchParams} query can name a schema and a table
    */
   constructor(tenant, name, query) {
+    this.tenant = tenant;
+    this.name = name;
     this.path = pathOf({ tenant, name });
     this.address = `${addressOf({ tenant, name })}/tables`;
     /** @type {Awaited<ReturnType<typeof listTables>> | undefined} */
@@ -165,7 +168,9 @@ export class TablesPage {
   tableView() {
     const { chosen, rows } = this;
     if (!chosen) {
-      return this.list?.relations.length ? emptyView(t('choose_table'), '') : emptyView(t('no_tables'), t('no_tables_hint'));
+      return this.list?.relations.length || this.searched
+        ? emptyView(t('choose_table'), '')
+        : html`${emptyView(t('no_tables'), t('no_tables_hint'))}${invitationView(this.tenant, this.name)}`;
     }
     if (!rows) {
       return this.tableProblem ? failedView(this.tableProblem, () => this.show(chosen)) : rows === null ? emptyView(t('table_gone', chosen), '') : loadingView();

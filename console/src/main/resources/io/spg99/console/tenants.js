@@ -8,6 +8,7 @@ import * as live from './live.js';
 import { holder, may } from './rights.js';
 import { ask, askByName, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
+import './words-access.js';
 
 /** @typedef {import('./types.js').Tenant} Tenant */
 /** @typedef {import('./types.js').Credentials} Credentials */

@@ -42,7 +42,11 @@
  * @property {number | null} live_bytes
  * @property {BroughtBack | null} brought_back
  * @property {boolean} restoring
+ * @property {UnfinishedImport | null} [import]
+ * @property {string | null} [postgres_build]
  */
+
+/** @typedef {{status: 'running' | 'following' | 'failed' | 'interrupted', source: string, started_at: string, error: string | null}} UnfinishedImport */
 
 /**
  * @typedef {object} History

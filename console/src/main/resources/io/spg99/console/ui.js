@@ -206,9 +206,9 @@ export function copyButton(text) {
   return html`<button type="button" class="quiet small copy" @click=${() => attempt(copy)}>${t('copy')}</button>`;
 }
 
-/** During a restore, a database passes through the state "creating". @param {import('./types.js').Database} database */
-export function shownState({ state, restoring }) {
-  return restoring && state !== 'deleting' ? 'restoring' : state;
+/** During a restore or an import, a database has the state "creating". @param {import('./types.js').Database} database */
+export function shownState({ state, restoring, import: unfinished }) {
+  return state === 'deleting' ? state : unfinished ? `import_${unfinished.status}` : restoring ? 'restoring' : state;
 }
 
 /** The present state of a database, which is unknown while the platform is lost. @param {string} state */

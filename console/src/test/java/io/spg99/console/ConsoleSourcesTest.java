@@ -50,8 +50,14 @@ class ConsoleSourcesTest {
         // The formatter moves a long text to the line after its name.
         Pattern key = Pattern.compile("(?m)^    (\\w+):\\s");
         Set<String> english = new TreeSet<>();
-        for (String file :
-                List.of("words.js", "words-charts.js", "words-cluster.js", "words-data.js", "words-history.js")) {
+        for (String file : List.of(
+                "words.js",
+                "words-access.js",
+                "words-charts.js",
+                "words-cluster.js",
+                "words-data.js",
+                "words-history.js",
+                "words-moving-in.js")) {
             String[] languages = Files.readString(SOURCES.resolve(file)).split("\n  ru: \\{", -1);
             assertEquals(names(key, languages[0]), names(key, languages[1]), file);
             names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));

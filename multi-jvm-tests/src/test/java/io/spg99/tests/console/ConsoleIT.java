@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -99,6 +100,8 @@ class ConsoleIT {
         browser.click("dialog button", "Create");
         browser.see("h1", "demo / shop");
         browser.see(".now .state", "Asleep");
+        browser.see(
+                ".facts dd", api.database("demo", "shop").get("postgres_build").asText());
 
         browser.click(".connect .chip", "JDBC");
         browser.click("button", "Show password");
@@ -192,6 +195,53 @@ class ConsoleIT {
         List<String> complaints = browser.complaints();
         assertEquals(1, complaints.size(), complaints::toString);
         assertTrue(complaints.getFirst().contains("401"), "only of the wrong key: " + complaints);
+    }
+
+    @Test
+    void givenATenantWithoutDatabases_whenItImportsOne_thenTheConsoleNamesEachNextCommand() {
+        String databases = "/v2/tenants/new$comer/dbs";
+        String command = "spg99 db import 'new$comer/shop' --from DSN";
+        api.post("/v2/tenants", "{\"name\": \"new$comer\"}");
+        JsonNode key = api.post("/v2/keys", """
+                {"name": "mover", "scope": "tenant", "tenant": "new$comer",
+                 "permissions": ["can_create_db", "can_delete"]}
+                """).body();
+        login(new ApiClient(dev.get("api_url"), key.path("secret").asText()));
+        assertEquals(command, browser.text(".invitation pre"));
+
+        String marked = "{\"name\": \"shop\", \"import\": {\"source\": \"old:5432/shop (--follow)\"}}";
+        String id = api.post(databases, marked).body().path("id").asText();
+        Consumer<String> report = status -> {
+            String body = "{\"database_id\": \"%s\", \"status\": %s}".formatted(id, status);
+            ApiClient.Answer answer = api.call("PUT", databases + "/shop/import-status", body);
+            assertEquals(204, answer.status(), answer::toString);
+        };
+        report.accept("\"following\"");
+        page("#/databases?search=shop");
+        browser.see("td .state", "Awaiting cutover");
+        browser.click("td a", "shop");
+        browser.see(".unfinished pre", "spg99 db cutover 'new$comer/shop'");
+        assertFalse(browser.shows("main button", "Create branch"));
+        browser.click("main button", "Delete");
+        browser.see("dialog", "leaves a replication slot at its source");
+        browser.click("dialog button", "Cancel");
+
+        report.accept("\"failed\", \"error\": \"the source closed the connection\"");
+        page("#/databases");
+        browser.see("td .state", "Import failed");
+        browser.see("td.name", "Run spg99 db import again");
+        browser.click("td a", "shop");
+        browser.see(".unfinished", "The import from old:5432/shop failed");
+        browser.see(".unfinished .problem", "the source closed the connection");
+        assertEquals(command + " --follow", browser.text(".unfinished pre"));
+        assertEquals(List.of(), browser.complaints());
+
+        // Other tests expect a list without an import, and a single tenant to choose from.
+        browser.open("about:blank");
+        api.delete("/v2/tenants/new$comer?cascade=true");
+        Awaitility.await("the tenant's deletion")
+                .atMost(Limits.HANG)
+                .until(() -> api.get("/v2/tenants/new$comer").status() == 404);
     }
 
     /** The line comes by itself, is no markup, and is there when the server that said it is gone. */
@@ -363,6 +413,7 @@ class ConsoleIT {
         tabs.open("tables");
         browser.see(".wakes-it", "wakes the database");
         browser.see(".empty", "No tables yet");
+        browser.see(".invitation pre", "spg99 db import demo/shop --from DSN");
         api.awaitDatabase(
                 "demo",
                 "browsed",

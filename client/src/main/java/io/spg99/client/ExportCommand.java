@@ -7,7 +7,7 @@ import io.spg99.client.transfer.export.NewFile;
 import java.io.IOException;
 import java.util.Optional;
 
-/** {@code spg99 db export}. Its declaration is in {@link DatabaseCommands}, so other commands do not load this class. */
+/** {@code spg99 db export}. {@link DatabaseCommands} declares it, so other commands do not load this class. */
 final class ExportCommand {
 
     private ExportCommand() {}

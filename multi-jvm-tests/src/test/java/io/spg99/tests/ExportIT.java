@@ -146,9 +146,12 @@ class ExportIT {
                     CREATE TABLE sale AS SELECT 'first sale' AS what; CREATE UNLOGGED TABLE cache ();
                     REVOKE SELECT ON sale FROM CURRENT_USER;
                     CREATE ROLE clerk; SELECT lo_from_bytea(77, 'scan'); ALTER LARGE OBJECT 77 OWNER TO clerk;
-                    REVOKE clerk FROM CURRENT_USER""");
+                    REVOKE clerk FROM CURRENT_USER;
+                    CREATE ROLE visitor; ALTER DATABASE earlier SET role = visitor;
+                    ALTER DATABASE earlier SET default_transaction_read_only = on""");
             moment = FirstColumn.text(connection, "SELECT pg_current_wal_lsn()");
-            statement.execute("INSERT INTO sale VALUES ('second sale')");
+            statement.execute(
+                    "SET TRANSACTION READ WRITE; SET LOCAL ROLE NONE; INSERT INTO sale VALUES ('second sale')");
         }
         Path file = Files.writeString(directory.resolve("old.dump"), "precious");
 

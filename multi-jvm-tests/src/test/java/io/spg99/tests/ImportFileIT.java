@@ -51,7 +51,8 @@ class ImportFileIT {
         source.createDatabase(LATIN, "ENCODING 'LATIN1' LOCALE 'C'");
         source.execute(LATIN, """
                 CREATE UNLOGGED TABLE "größe" (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, name text);
-                INSERT INTO "größe" (name) SELECT E'Ærø ÿ; ''?'' {x}\\r\\n\\\\.\\n' || i FROM generate_series(1, 9000) i;
+                INSERT INTO "größe" (name) SELECT E'Ærø ÿ; ''?'' {x}\\r\\n\\\\.\\n' || i
+                FROM generate_series(1, 9000) i;
                 CREATE VIEW circular AS SELECT id, name FROM "größe" GROUP BY id;
                 CREATE TABLE nothing (); INSERT INTO nothing DEFAULT VALUES;
                 CREATE RULE twice AS ON DELETE TO nothing DO ALSO (NOTIFY a; NOTIFY b);

@@ -198,6 +198,8 @@ class LauncherTest {
         assertRunBy(25, run("db", "list"));
 
         assertTrue(Files.readAllLines(dist.resolve("jvm.options")).contains("-Xmx600m"));
+        // Without this, Java prints a warning when an import reads zstd.
+        assertTrue(Files.readAllLines(dist.resolve("jvm.options")).contains("--enable-native-access=ALL-UNNAMED"));
         assertEquals(1, Files.readAllLines(log("mvn")).size());
     }
 

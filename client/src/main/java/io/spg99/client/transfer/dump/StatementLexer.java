@@ -74,7 +74,7 @@ final class StatementLexer {
             } else if (next == '\\') {
                 throw BadDump.at(
                         input.line(),
-                        "a psql command comes before the end of the statement that begins on line %d; import runs only SQL"
+                        "a psql command is inside the statement that begins on line %d; import runs only SQL"
                                 .formatted(line));
             } else {
                 token(next);

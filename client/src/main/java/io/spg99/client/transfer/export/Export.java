@@ -47,6 +47,8 @@ public final class Export {
     public static Result run(ClientPrograms programs, Endpoint branch, NewFile file, Progress progress) {
         try (Connection changes = branch.connect();
                 Connection before = branch.connect()) {
+            // The owner's sessions can be set to begin as another role.
+            Sql.execute(changes, "SET ROLE NONE");
             // Keeps the database's event triggers from firing.
             Sql.execute(changes, "SET session_replication_role = replica");
             inheritAllRoles(changes);
@@ -60,6 +62,7 @@ public final class Export {
             List<String> arguments = List.of(
                     "--format=custom",
                     "--snapshot=" + snapshot,
+                    "--role=" + branch.user(),
                     "--no-subscriptions",
                     "--no-sync",
                     "--file=" + file.partial());

@@ -146,7 +146,7 @@ final class Contents {
             findings.add(new Finding(
                     NOTE,
                     "setting",
-                    "The file does not describe its database, so settings such as search_path and the sort order are unknown.",
+                    "The file does not describe its database, so its settings and sort order are unknown.",
                     "A dump that is made with --create or -Fc has them."));
         }
         if (!rows.areKnown()) {

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** What a dump says about the database itself. Every archive has this, and a plain dump if it was made with --create. */
+/** What a dump says about the database itself. A plain dump has this only if it was made with --create. */
 final class DatabaseStatements {
 
     private final List<Setting> settings = new ArrayList<>();

@@ -7,7 +7,7 @@ import io.spg99.client.transfer.dump.Statement;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What an import does with a statement of a dump. The choices are those of {@code Restore} for an archive's entries. */
+/** What an import does with a statement of a dump. {@code Restore} makes the same choices for an archive. */
 enum Treatment {
     RUN,
     COPY,

@@ -68,11 +68,11 @@ class ContentsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            CREATE UNLOGGED TABLE s.t ()                                 | CREATE  TABLE s.t ()
-            SET SESSION AUTHORIZATION "A"                                | SET ROLE "A"
-            SET SESSION AUTHORIZATION 'postgres'                         | RESET ROLE
-            RESET SESSION AUTHORIZATION                                  | RESET ROLE
-            ALTER TABLE t ALTER COLUMN a SET (pg_attver=1, n_distinct=5) | ALTER TABLE t ALTER COLUMN a SET (n_distinct=5)
+            CREATE UNLOGGED TABLE s.t ()                        | CREATE  TABLE s.t ()
+            SET SESSION AUTHORIZATION "A"                       | SET ROLE "A"
+            SET SESSION AUTHORIZATION 'postgres'                | RESET ROLE
+            RESET SESSION AUTHORIZATION                         | RESET ROLE
+            ALTER TABLE t ALTER COLUMN a SET (pg_attver=1, n=5) | ALTER TABLE t ALTER COLUMN a SET (n=5)
             """)
     void whatTheOwnerCannotRunIsRewritten(String text, String sent) throws IOException {
         assertEquals(sent, Treatment.sql(statement(text), Roles.named(List.of("A", "postgres"))));

@@ -2,6 +2,7 @@ package io.spg99.tests.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -232,6 +233,16 @@ class ClusterIT {
                             tenant.path("pg_user").asText(),
                             tenant.path("pg_password").asText());
         }
+    }
+
+    @Test
+    @Order(2)
+    void whenTheOperatorHasAllowedNoSource_thenASubscriptionIsRefused() {
+        create("subscriber");
+        String subscribe = "CREATE SUBSCRIPTION near CONNECTION 'host=127.0.0.1 password=x' PUBLICATION items"
+                + " WITH (connect = false)";
+        String refusal = assertThrows(SQLException.class, () -> number("subscriber", subscribe)).toString();
+        assertTrue(refusal.contains("spg99.compute.subscription-sources"), refusal);
     }
 
     @Test

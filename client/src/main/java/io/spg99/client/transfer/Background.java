@@ -2,6 +2,7 @@ package io.spg99.client.transfer;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -28,11 +29,11 @@ public final class Background<T> implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new TransferFailure(doing + ": interrupted");
         } catch (ExecutionException e) {
-            throw switch (e.getCause()) {
+            throw switch (Objects.requireNonNullElse(e.getCause(), e)) {
                 case RuntimeException unchecked -> unchecked;
                 case SQLException sql -> TransferFailure.of(doing, sql);
                 case IOException io -> new TransferFailure(doing + ": " + io.getMessage());
-                case null, default -> new IllegalStateException(doing, e.getCause());
+                default -> new IllegalStateException(doing, e.getCause());
             };
         }
     }

@@ -241,7 +241,8 @@ class ClusterIT {
         create("subscriber");
         String subscribe = "CREATE SUBSCRIPTION near CONNECTION 'host=127.0.0.1 password=x' PUBLICATION items"
                 + " WITH (connect = false)";
-        String refusal = assertThrows(SQLException.class, () -> number("subscriber", subscribe)).toString();
+        String refusal = assertThrows(SQLException.class, () -> number("subscriber", subscribe))
+                .toString();
         assertTrue(refusal.contains("spg99.compute.subscription-sources"), refusal);
     }
 

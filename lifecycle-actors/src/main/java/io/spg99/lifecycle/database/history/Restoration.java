@@ -265,16 +265,19 @@ public final class Restoration {
             case Outcome.Ok<SealResult> ok ->
                 switch (ok.value()) {
                     case SealResult.Refused refused -> onSealFailed(database, refused.reason(), true);
-                    case SealResult.Made made
-                    when !hasWantedBuild(database, made) ->
-                        fail(database, "the Pageserver has an older version: finish the upgrade first");
-                    case SealResult.Made made ->
-                        Step.act(() -> {
-                            stage = new Switching(made, false);
-                            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
-                        });
+                    case SealResult.Made made -> onSealMade(database, made);
                 };
         };
+    }
+
+    private Step.Go onSealMade(Existing database, SealResult.Made made) {
+        if (!hasWantedBuild(database, made)) {
+            return fail(database, "the Pageserver has an older version: finish the upgrade first");
+        }
+        return Step.act(() -> {
+            stage = new Switching(made, false);
+            actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
+        });
     }
 
     private boolean hasWantedBuild(Existing database, SealResult.Made made) {

@@ -5,6 +5,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What a Safekeeper answers; see {@link SafekeeperCommand} for the conversation. */
 public sealed interface SafekeeperReply extends StorageMessage {
@@ -38,7 +39,14 @@ public sealed interface SafekeeperReply extends StorageMessage {
             case Established done -> new Established(seat, done.timeline(), done.generation(), done.end());
             case Position it ->
                 new Position(
-                        seat, it.timeline(), it.promised(), it.generation(), it.flushed(), it.following(), it.full());
+                        seat,
+                        it.timeline(),
+                        it.promised(),
+                        it.generation(),
+                        it.flushed(),
+                        it.following(),
+                        it.full(),
+                        it.source());
             case Stranded at -> new Stranded(seat, at.timeline(), at.generation(), at.flushed());
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
@@ -96,6 +104,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param generation last generation with bytes here
      * @param following  a stream from that generation's writer is up
      * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
+     * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
      */
     record Position(
             SafekeeperId safekeeper,
@@ -104,8 +113,22 @@ public sealed interface SafekeeperReply extends StorageMessage {
             int generation,
             Lsn flushed,
             boolean following,
-            boolean full)
-            implements SafekeeperReply {}
+            boolean full,
+            @Nullable WalSource source)
+            implements SafekeeperReply {
+
+        /** A report without an address, as earlier releases send it. */
+        public Position(
+                SafekeeperId safekeeper,
+                TimelineId timeline,
+                int promised,
+                int generation,
+                Lsn flushed,
+                boolean following,
+                boolean full) {
+            this(safekeeper, timeline, promised, generation, flushed, following, full, null);
+        }
+    }
 
     /**
      * The writer of {@code generation} no longer has the WAL that follows {@code flushed}, nor has any donor; sent while

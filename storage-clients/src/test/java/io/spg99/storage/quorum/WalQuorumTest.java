@@ -758,6 +758,22 @@ class WalQuorumTest {
         owner.expectNoMessage(QUICK.watchInterval());
     }
 
+    @Test
+    void givenASafekeeperThatRestartedAtAnotherAddress_whenAPeerNeedsWal_thenItGetsTheNewAddress() {
+        ActorRef<SafekeeperReply> replies = followed(2);
+        WalSource moved = new WalSource(SK1, "elsewhere", 2);
+        replies.tell(new SafekeeperReply.Position(SK1, TIMELINE, 2, 2, at(150), true, false, moved));
+        // A report of an earlier release has no address, and changes none.
+        position(SK1, replies, 2, 160);
+
+        promise(SK3, 2, history(), 0);
+        List<WalSource> donors = establish(SK3).donors();
+        assertTrue(donors.contains(moved), donors::toString);
+        assertEquals(
+                List.of(moved, source(SK2)),
+                expect(SK3, SafekeeperCommand.Attach.class).donors());
+    }
+
     private static void full(SafekeeperId id, ActorRef<SafekeeperReply> to, long flushed) {
         to.tell(new SafekeeperReply.Position(id, TIMELINE, 2, 2, at(flushed), true, true));
     }

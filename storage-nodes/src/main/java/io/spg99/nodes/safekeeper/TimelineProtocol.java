@@ -735,7 +735,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 view.generation(),
                 view.flushed(),
                 following,
-                following && open.isFull(world.maxWal()));
+                following && open.isFull(world.maxWal()),
+                world.source().get());
     }
 
     private void onGetPosition(SafekeeperCommand.GetPosition get) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
@@ -39,10 +40,10 @@ record DesiredState(List<Tenant> tenants) {
             HistoryRetention.FIELD,
             "allowed_addresses");
 
-    private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]{0,62}");
+    private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
 
-    /** The Gateway's admin console has this database name. */
-    private static final String RESERVED = "spg99";
+    /** The Gateway's admin console and the agent's database have these names. */
+    private static final Set<String> RESERVED = Set.of("spg99", "spg99-agent");
 
     private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration MAX_IDLE_TIMEOUT = Duration.ofDays(365);
@@ -123,10 +124,10 @@ record DesiredState(List<Tenant> tenants) {
         List<Database> found = new ArrayList<>();
         if (databases != null) {
             for (Entry database : entries(databases, "database")) {
-                if (database.name().equals(RESERVED)) {
+                if (RESERVED.contains(database.name())) {
                     throw wrong(
                             database.line(),
-                            "'%s' is reserved for the admin console: choose another".formatted(RESERVED));
+                            "'%s' is reserved for the platform: choose another".formatted(database.name()));
                 }
                 found.add(new Database(database.name(), settings(database.content())));
             }
@@ -151,7 +152,7 @@ record DesiredState(List<Tenant> tenants) {
             if (!NAME.matcher(entry.name()).matches()) {
                 throw wrong(
                         entry.line(),
-                        "'%s' cannot name a %s: use up to 63 letters, digits, _ and $, and start with a letter or _"
+                        "'%s' cannot name a %s: use up to 63 letters, digits, _, - and $, and start with a letter or _"
                                 .formatted(entry.name(), kind));
             }
             Integer before = lines.put(entry.name(), entry.line());

@@ -32,7 +32,7 @@ final class Refusals {
     static String reworded(Command command, String message) {
         String text = message.replace("GET /v2/health says", "'spg99 status' says")
                 .replace("GET /v2/tenants lists", "'spg99 tenant list' lists")
-                .replaceFirst("GET /v2/tenants/([\\w$]+)/dbs/([\\w$]+) ", "'spg99 db show $1/$2' ")
+                .replaceFirst("GET /v2/tenants/([\\w$-]+)/dbs/([\\w$-]+) ", "'spg99 db show $1/$2' ")
                 .replaceFirst("must be an array (?:of words|with values)", "takes values")
                 .replace("one of " + Arrays.toString(Size.values()), Size.choices())
                 .replace("field \"profile\"", "the size")

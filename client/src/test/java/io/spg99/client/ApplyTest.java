@@ -229,7 +229,7 @@ class ApplyTest {
                     'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be one of L1 (0.5 CPU, 512 MiB), L2
                     'tenants:\\n  a:\\n    databases:\\n      b: {idle_timeout: soon}' | line 4: idle_timeout must be never, a duration
                     'tenants: [a,\\n a]'                           | line 2: tenant 'a' is already defined in line 1
-                    'tenants: [a-b]'                               | line 1: 'a-b' cannot name a tenant
+                    'tenants: [a.b]'                               | line 1: 'a.b' cannot name a tenant
                     'tenants:\\n  - databases: []'                 | line 2: this tenant has no name
                     'tenants:\\n  a:\\n\\tb:'                      | line 3: it is indented with a tab
                     'tenants:\\n  a: [b'                           | line 2
@@ -241,7 +241,7 @@ class ApplyTest {
                     'tenants: {a: shop}'                           | line 1: tenant 'a' must be followed by fields
                     'tenants: {a: {databases: {b: L2}}}'           | line 1: database 'b' must be followed by fields
                     'tenants: {a: {name: b}}'                      | line 1: tenant 'a' has a second name
-                    'tenants: {a: {databases: [spg99]}}'           | line 1: 'spg99' is reserved for the admin console
+                    'tenants: {a: {databases: [spg99]}}'           | line 1: 'spg99' is reserved for the platform
                     'tenants: {a: {databases: {b: {idle_timeout: 0}}}}'    | from 1 second to 365 days, not '0'
                     'tenants: {a: {databases: {b: {idle_timeout: 366d}}}}' | from 1 second to 365 days, not '366d'
                     'tenants: 7'                                   | line 1: tenants must be a list

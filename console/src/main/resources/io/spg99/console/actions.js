@@ -10,7 +10,7 @@ import { t } from './words.js';
 /** @typedef {import('./types.js').Database} Database */
 
 /** As the API has it; told before anything is sent. */
-export const NAME = '[A-Za-z_][A-Za-z0-9_$]{0,62}';
+export const NAME = '[A-Za-z_][A-Za-z0-9_$\\-]{0,62}';
 
 /** @param {Database} database */
 export function canWake(database) {

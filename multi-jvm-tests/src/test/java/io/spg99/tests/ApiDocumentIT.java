@@ -60,7 +60,7 @@ class ApiDocumentIT {
                 .path("paths");
         List<String> missing = new ArrayList<>();
         paths.fieldNames().forEachRemaining(path -> {
-            String pattern = Pattern.quote("$API" + path).replaceAll("\\{\\w+}", "\\\\E[\\\\w\\$]+\\\\Q");
+            String pattern = Pattern.quote("$API" + path).replaceAll("\\{\\w+}", "\\\\E[\\\\w\\$-]+\\\\Q");
             if (!Pattern.compile(pattern).matcher(document).find()) {
                 missing.add(path);
             }

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.storage.agent.AgentSession;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -165,6 +166,9 @@ final class DatabaseRoutes {
         if (name.equals(TenantDirectory.CONSOLE)) {
             throw ApiError.badField(
                     "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
+        }
+        if (name.equals(AgentSession.DATABASE)) {
+            throw ApiError.badField("name", "the name \"" + name + "\" is reserved for the platform: choose another");
         }
     }
 

@@ -19,7 +19,7 @@ record FromField(Optional<String> database, Moment moment, boolean keepPasswords
     static final String AT = "from.at";
     private static final String KEEP_PASSWORDS = "from.keep_passwords";
 
-    private static final Pattern REFERENCE = Pattern.compile("(?:[\\w$]{1,63}/)?[\\w$]{1,63}");
+    private static final Pattern REFERENCE = Pattern.compile("(?:[\\w$-]{1,63}/)?[\\w$-]{1,63}");
 
     static final String REFERENCE_RULE = "must be the name or the id of a database";
 

@@ -27,7 +27,7 @@ class ValuesTest {
         for (int i = 0; i < name.length(); i++) {
             char c = name.charAt(i);
             boolean letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-            boolean further = (c >= '0' && c <= '9') || c == '$';
+            boolean further = (c >= '0' && c <= '9') || c == '$' || c == '-';
             if (!letter && !(further && i > 0)) {
                 return false;
             }

@@ -277,7 +277,10 @@ public final class Node {
             StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
-        discovery.pageservers().onCatalogOpen(catalog::refusesOlderPrograms);
+        discovery
+                .pageservers()
+                .onCatalogOpen(host ->
+                        host == PageserverGate.Host.OLDER ? catalog.refusesOlderPrograms() : catalog.requiresFormat5());
         Metering metering = new Metering(catalog, gateway);
         ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));

@@ -12,13 +12,18 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.cluster.typed.Cluster;
 
 /** The nodes of the platform, as this node's {@link NodeRegistry} knows them. Any thread may call it. */
 final class NodeList implements ClusterNodes {
+
+    /** A member whose program knows the features behind the API's {@code FeatureGate} has this cluster role. */
+    static final String READS_FORMAT_5 = "reads-format-5";
 
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
@@ -79,6 +84,15 @@ final class NodeList implements ClusterNodes {
     @Override
     public List<String> gateways() {
         return table.gateways(gatewayPort);
+    }
+
+    @Override
+    public List<String> olderMembers() {
+        return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
+                .filter(member -> !member.hasRole(READS_FORMAT_5))
+                .map(member -> member.address().getHost().orElse("") + ":"
+                        + member.address().getPort().orElse(0))
+                .toList();
     }
 
     @Override

@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -30,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * Pageserver, when that one's node is up. All members know the node by then, so {@link HistoryGate} lets no seal begin
  * until it has left, and the answer stays valid. A Pageserver that restarts is another actor, and is checked again.
  *
+ * <p>The same holds for a Pageserver without format 5, which ignores the holds of readers, once a feature of that
+ * format has been used.
+ *
  * <p>Refusing every older Pageserver would be simpler, but would stop all snapshots when the compute nodes are upgraded
  * first.
  */
@@ -39,9 +41,11 @@ final class PageserverGate implements PageserverDirectory {
 
     /** What the cluster says about the node of a Pageserver. */
     enum Host {
-        /** It runs a release that respects pins. */
+        /** It runs a release that respects pins and the holds of readers. */
         CURRENT,
-        /** It runs an earlier release, and all members know that. */
+        /** It runs a release that respects only pins, and all members know that. */
+        WITHOUT_FORMAT_5,
+        /** It runs a release that respects neither, and all members know that. */
         OLDER,
         /** It is joining or leaving, and nothing can be concluded. */
         UNSETTLED;
@@ -49,6 +53,9 @@ final class PageserverGate implements PageserverDirectory {
         static Host of(Set<String> roles, MemberStatus status) {
             if (!roles.contains(ManifestFormats.READS_VERSION_2)) {
                 return status.equals(MemberStatus.up()) ? OLDER : UNSETTLED;
+            }
+            if (!roles.contains(NodeList.READS_FORMAT_5)) {
+                return status.equals(MemberStatus.up()) ? WITHOUT_FORMAT_5 : UNSETTLED;
             }
             // An earlier release may already run at the address of a member that is about to be removed.
             return status.equals(MemberStatus.down()) || status.equals(MemberStatus.exiting()) ? UNSETTLED : CURRENT;
@@ -81,22 +88,34 @@ final class PageserverGate implements PageserverDirectory {
     private final Map<ActorRef<PageserverCommand>, CompletableFuture<Verdict>> verdicts = new ConcurrentHashMap<>();
 
     /** Empty until the catalog is open. */
-    private volatile Optional<Supplier<CompletionStage<Boolean>>> layersMayBeShared = Optional.empty();
+    private volatile Optional<Function<Host, CompletionStage<Boolean>>> refuses = Optional.empty();
 
     PageserverGate(ReceptionistPageservers listed, Function<ActorRef<PageserverCommand>, Host> hosts) {
         this.listed = listed;
         this.hosts = hosts;
     }
 
-    /** No older Pageserver gets work before this call. */
-    void onCatalogOpen(Supplier<CompletionStage<Boolean>> layersMayBeShared) {
-        this.layersMayBeShared = Optional.of(layersMayBeShared);
+    /**
+     * No older Pageserver gets work before this call.
+     *
+     * @param refuses asks the catalog whether a feature has been used that such a host would harm
+     */
+    void onCatalogOpen(Function<Host, CompletionStage<Boolean>> refuses) {
+        this.refuses = Optional.of(refuses);
     }
 
     @Override
     public Optional<ActorRef<PageserverCommand>> of(TimelineId timeline) {
         forgetUnlisted();
         return listed.of(timeline, pageserver -> verdict(pageserver) == Verdict.ALLOWED);
+    }
+
+    @Override
+    public boolean mayWork(Address node) {
+        return node.hasLocalScope()
+                || all().stream()
+                        .anyMatch(pageserver ->
+                                pageserver.path().address().equals(node) && verdict(pageserver) == Verdict.ALLOWED);
     }
 
     /** Includes the refused ones, because {@code Forget} only ends work. */
@@ -120,21 +139,23 @@ final class PageserverGate implements PageserverDirectory {
     }
 
     private Verdict verdict(ActorRef<PageserverCommand> pageserver) {
-        return switch (hosts.apply(pageserver)) {
+        Host host = hosts.apply(pageserver);
+        return switch (host) {
             case CURRENT -> Verdict.ALLOWED;
             case UNSETTLED -> Verdict.PENDING;
-            case OLDER -> verdicts.compute(pageserver, this::keepOrAsk).getNow(Verdict.PENDING);
+            case OLDER, WITHOUT_FORMAT_5 ->
+                verdicts.compute(pageserver, (older, known) -> keepOrAsk(older, host, known))
+                        .getNow(Verdict.PENDING);
         };
     }
 
     private CompletableFuture<Verdict> keepOrAsk(
-            ActorRef<PageserverCommand> older, @Nullable CompletableFuture<Verdict> known) {
+            ActorRef<PageserverCommand> older, Host host, @Nullable CompletableFuture<Verdict> known) {
         if (known != null && known.getNow(Verdict.PENDING) != Verdict.FAILED) {
             return known;
         }
-        return layersMayBeShared
-                .map(catalog -> catalog.get()
-                        .thenApply(shared -> decide(older, shared))
+        return refuses.map(catalog -> catalog.apply(host)
+                        .thenApply(refused -> decide(older, refused))
                         .exceptionally(failure -> {
                             LOG.debug("cannot check an older Pageserver: {}", failure.toString());
                             return Verdict.FAILED;
@@ -143,13 +164,13 @@ final class PageserverGate implements PageserverDirectory {
                 .orElseGet(() -> CompletableFuture.completedFuture(Verdict.FAILED));
     }
 
-    private static Verdict decide(ActorRef<PageserverCommand> older, boolean shared) {
-        if (!shared) {
+    private static Verdict decide(ActorRef<PageserverCommand> older, boolean refused) {
+        if (!refused) {
             return Verdict.ALLOWED;
         }
         LOG.warn(
-                "the Pageserver at {} gets no work, because its older version would delete data that branches and"
-                        + " restores share: upgrade that node",
+                "the Pageserver at {} gets no work, because its older version would delete data that branches,"
+                        + " restores or readers need: upgrade that node",
                 older.path().address().hostPort());
         return Verdict.REFUSED;
     }

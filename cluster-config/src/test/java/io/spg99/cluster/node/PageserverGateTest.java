@@ -78,7 +78,7 @@ class PageserverGateTest {
     }
 
     private void openCatalog() {
-        gate.onCatalogOpen(() -> {
+        gate.onCatalogOpen(host -> {
             questions.add(new CompletableFuture<>());
             return questions.getLast();
         });
@@ -158,6 +158,20 @@ class PageserverGateTest {
         assertEquals(2, questions.size());
     }
 
+    @Test
+    void givenSharedLayers_thenAPageserverWithoutFormat5WorksUntilThatFormatIsUsed() {
+        gate.onCatalogOpen(host -> CompletableFuture.completedStage(host == Host.OLDER));
+        ActorRef<PageserverCommand> before = start(Host.WITHOUT_FORMAT_5);
+        assertEquals(Set.of(before), working());
+        stop(before);
+
+        gate.onCatalogOpen(host -> CompletableFuture.completedStage(true));
+        ActorRef<PageserverCommand> after = start(Host.WITHOUT_FORMAT_5);
+
+        assertEquals(Set.of(), working());
+        assertEquals(List.of(after), gate.refused());
+    }
+
     /** A member that does not know the node yet could begin a seal after the catalog has answered. */
     @Test
     void givenANodeThatIsStillJoining_thenItGetsNoWorkAndTheCatalogIsNotAsked() {
@@ -171,8 +185,11 @@ class PageserverGateTest {
     @Test
     void givenAMember_thenItsMarkerAndItsStatusSayWhatIsKnownOfIt() {
         Set<String> older = Set.of("pageserver");
-        Set<String> current = Set.of("pageserver", ManifestFormats.READS_VERSION_2);
+        Set<String> previous = Set.of("pageserver", ManifestFormats.READS_VERSION_2);
+        Set<String> current = Set.of("pageserver", ManifestFormats.READS_VERSION_2, NodeList.READS_FORMAT_5);
 
+        assertEquals(Host.WITHOUT_FORMAT_5, Host.of(previous, MemberStatus.up()));
+        assertEquals(Host.UNSETTLED, Host.of(previous, MemberStatus.joining()));
         assertEquals(Host.OLDER, Host.of(older, MemberStatus.up()));
         assertEquals(Host.CURRENT, Host.of(current, MemberStatus.up()));
         for (MemberStatus status : List.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.leaving())) {

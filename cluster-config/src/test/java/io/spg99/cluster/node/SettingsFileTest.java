@@ -68,7 +68,9 @@ class SettingsFileTest {
         assertEquals(40L << 20, all.getBytes("spg99.safekeeper.max-wal"));
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
-        assertEquals(List.of("gateway", ManifestFormats.READS_VERSION_2), all.getStringList("pekko.cluster.roles"));
+        assertEquals(
+                List.of("gateway", ManifestFormats.READS_VERSION_2, NodeList.READS_FORMAT_5),
+                all.getStringList("pekko.cluster.roles"));
     }
 
     @Test

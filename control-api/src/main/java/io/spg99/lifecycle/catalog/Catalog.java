@@ -106,6 +106,18 @@ public final class Catalog implements AutoCloseable {
         return sql.transaction(connection -> version(connection) >= Migrations.SHARED_LAYERS);
     }
 
+    /** Like {@link #refuseOlderPrograms}, for all programs that do not know format 5. */
+    public CompletionStage<Done> requireFormat5() {
+        return sql.transaction(connection -> {
+            Migrations.record(connection, Migrations.FORMAT_5);
+            return Done.getInstance();
+        });
+    }
+
+    public CompletionStage<Boolean> requiresFormat5() {
+        return sql.transaction(connection -> version(connection) >= Migrations.FORMAT_5);
+    }
+
     private CompletionStage<Done> ensureAccount(Clock clock) {
         return sql.transaction(connection -> {
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.account"

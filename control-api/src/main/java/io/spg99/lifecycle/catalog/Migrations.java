@@ -33,6 +33,9 @@ final class Migrations {
      */
     static final int SHARED_LAYERS = 10;
 
+    /** The version of a catalog whose platform has used a feature of format 5. It has no file either. */
+    static final int FORMAT_5 = 11;
+
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -52,9 +55,9 @@ final class Migrations {
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 int version = version(statement);
-                if (version > SHARED_LAYERS) {
-                    throw new SQLException("catalog is newer than this program: found=" + version + " known="
-                            + SHARED_LAYERS + "; run the newer program");
+                if (version > FORMAT_5) {
+                    throw new SQLException("catalog is newer than this program: found=" + version + " known=" + FORMAT_5
+                            + "; run the newer program");
                 }
                 for (int next = version + 1; next <= last; next++) {
                     apply(connection, next);
@@ -78,9 +81,14 @@ final class Migrations {
 
     /** Records {@link #SHARED_LAYERS} in the caller's transaction. Repeating it is harmless. */
     static void refuseOlderPrograms(Connection connection) throws SQLException {
+        record(connection, SHARED_LAYERS);
+    }
+
+    /** Records a version that has no file. */
+    static void record(Connection connection, int version) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(
-                    "INSERT INTO catalog.migration (version) VALUES (" + SHARED_LAYERS + ") ON CONFLICT DO NOTHING");
+                    "INSERT INTO catalog.migration (version) VALUES (" + version + ") ON CONFLICT DO NOTHING");
         }
     }
 

@@ -22,6 +22,11 @@ public interface ClusterNodes {
         return List.of();
     }
 
+    /** The {@code host:port} of each member, reachable or not, whose program does not know format 5. */
+    default List<String> olderMembers() {
+        return List.of();
+    }
+
     /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */
     default CompletionStage<Outcome> change(String name, Change change) {
         return CompletableFuture.completedStage(new Refused("the nodes of this platform cannot be changed"));

@@ -687,6 +687,12 @@ class CatalogTest {
             catalog = open();
             get(catalog.refuseOlderPrograms());
             assertEquals(10, Catalog.version(connection));
+            assertFalse(get(catalog.requiresFormat5()));
+            get(catalog.requireFormat5());
+            catalog.close();
+            catalog = open();
+            assertEquals(11, Catalog.version(connection));
+            assertTrue(get(catalog.requiresFormat5()));
         }
     }
 

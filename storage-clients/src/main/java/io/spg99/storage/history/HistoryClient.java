@@ -146,6 +146,8 @@ public final class HistoryClient implements TimelineHistories {
         return services.stream()
                 .filter(service -> node.filter(service.path().address()::equals).isPresent())
                 .findFirst()
-                .or(() -> services.stream().findFirst());
+                .or(() -> services.stream()
+                        .filter(service -> pageservers.mayWork(service.path().address()))
+                        .findFirst());
     }
 }

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
-/** Deletes the objects that no history, branch or running generation needs. Blocks. Any number may run at once. */
+/** Deletes the objects that no history, branch, generation or reader needs. Blocks. Any number may run at once. */
 public final class Collector {
 
     /** How long sweeps skip a deleted timeline of which only pinned layers are left. Its children collect it. */
@@ -84,6 +84,10 @@ public final class Collector {
         Needed needed = snapshots.deleteLayers(store, next);
         if (needed.isKnown()) {
             deleteWal(base, needed);
+            if (needed.readers().slotsFrom().equals(Optional.of(needed.walFrom()))) {
+                // The slots may move on after the last snapshot of their writer.
+                next.pollSince(needed.manifests().readable().getLast().madeAtMillis());
+            }
             snapshots.delete(
                     objects,
                     StartHints.stale(

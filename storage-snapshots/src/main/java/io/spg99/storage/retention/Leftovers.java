@@ -9,6 +9,7 @@ import io.spg99.storage.snapshot.CommitSummaries;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.ReaderHolds;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.wal.Lsn;
@@ -91,6 +92,13 @@ final class Leftovers {
         for (String hold : objects.list(store.holds())) {
             store.heldBy(hold, newest).ifPresentOrElse(held::add, () -> report(timeline, hold));
         }
+        ReaderHolds readers = ReaderHolds.on(store);
+        for (ReaderHolds.Renewal renewal : readers.snapshots()) {
+            renewal.manifest().ifPresent(held::add);
+            if (renewal.untilMillis() < now.toEpochMilli()) {
+                report(timeline, renewal.key());
+            }
+        }
         List<String> marked = store.namesBelow(store.anchors());
         int anchor = anchor(window, manifests);
         // The manifest before the newest may stay as a spare.
@@ -108,7 +116,8 @@ final class Leftovers {
         }
         StartHints.stale(objects, timeline, newest).forEach(key -> report(timeline, key));
         if (anchor >= 0) {
-            checkWal(window.base(), manifests.getFirst().walStart());
+            Lsn oldest = manifests.getFirst().walStart();
+            checkWal(window.base(), Lsn.min(oldest, readers.walFrom().orElse(oldest)));
         }
     }
 

@@ -176,11 +176,18 @@ final class ManifestRetention {
         return objects.stream().mapToLong(StoredObject::bytes).sum();
     }
 
-    /** Returns the manifests that generations read. The holds of generations that cannot run go to {@code stale}. */
+    /** Returns the manifests that generations and replicas read. Holds that are void or expired go to {@code stale}. */
     private Set<String> held(List<String> stale) throws IOException {
         Set<String> held = new HashSet<>();
         for (String key : objects.list(store.holds())) {
             store.heldBy(key, listing.names().getLast()).ifPresentOrElse(held::add, () -> stale.add(key));
+        }
+        for (ReaderHolds.Renewal renewal : ReaderHolds.on(store).snapshots()) {
+            if (next.hasPassed(next.graceEnd(renewal.untilMillis()))) {
+                stale.add(renewal.key());
+            } else {
+                renewal.manifest().ifPresent(held::add);
+            }
         }
         return held;
     }

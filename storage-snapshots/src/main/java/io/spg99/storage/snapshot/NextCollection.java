@@ -46,7 +46,7 @@ public final class NextCollection {
     }
 
     /** Like {@link #poll}, but the intervals double, because the reason may also last while a database sleeps. */
-    void pollSince(long beginMillis) {
+    public void pollSince(long beginMillis) {
         dueAt(nowMillis + Math.max(Math.max(graceMillis, SHORTEST_WAIT_MILLIS), nowMillis - beginMillis));
     }
 

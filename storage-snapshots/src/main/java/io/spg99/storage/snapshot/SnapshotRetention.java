@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * Deletes the manifests and layers of one timeline that nothing needs. All methods block, and any number of them may
  * run at once, in any number of processes.
  *
- * <p>The order is what makes it safe: it deletes manifests, then lists the remaining ones, then lists the {@link Pins},
- * and only then deletes the layers that none of these names.
+ * <p>The order is what makes it safe: it deletes manifests, then lists the remaining ones, then lists the {@link Pins}
+ * and the {@link ReaderHolds}, and only then deletes the layers that none of these names.
  */
 public final class SnapshotRetention {
 
@@ -60,11 +60,18 @@ public final class SnapshotRetention {
      * What a timeline needs from now on. The parts were read in this order, so a seal that is missing from the pins can
      * only start from one of these manifests, a later one, or the base image if that is still allowed.
      */
-    public record Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned) {
+    public record Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned, ReaderHolds readers) {
+
+        public Needed(ManifestHeads.Listing manifests, boolean onImage, Pins.Pinned pinned) {
+            this(manifests, onImage, pinned, ReaderHolds.NONE);
+        }
 
         /** Returns false if something is damaged or there is no manifest. Nothing may be deleted then. */
         public boolean isKnown() {
-            return !manifests.readable().isEmpty() && !manifests.hasDamaged() && !pinned.damaged();
+            return !manifests.readable().isEmpty()
+                    && !manifests.hasDamaged()
+                    && !pinned.damaged()
+                    && !readers.lacksManifest(manifests.names());
         }
 
         /** Returns the keys of layers and run tables, whoever owns them. */
@@ -78,7 +85,9 @@ public final class SnapshotRetention {
         public Lsn walFrom() {
             return onImage || !isKnown()
                     ? Lsn.ZERO
-                    : Stream.concat(manifests.readable().stream().map(Head::walStart), pinned.pin().walFrom().stream())
+                    : Stream.concat(
+                                    manifests.readable().stream().map(Head::walStart),
+                                    Stream.concat(pinned.pin().walFrom().stream(), readers.walFrom().stream()))
                             .reduce(Lsn::min)
                             .orElseThrow();
         }
@@ -137,7 +146,7 @@ public final class SnapshotRetention {
         Pins pins = new Pins(store.objects());
         ManifestHeads.Listing manifests = heads.list(store);
         boolean onImage = pins.beginsOnImage(store.timeline());
-        return new Needed(manifests, onImage, pins.on(store.timeline(), parallel));
+        return new Needed(manifests, onImage, pins.on(store.timeline(), parallel), ReaderHolds.on(store));
     }
 
     /** Deletes the timeline's own layers and run tables that no manifest and no pin names. */
@@ -149,7 +158,9 @@ public final class SnapshotRetention {
         List<String> layers = store.objects().list(store.layers());
         Needed needed = needed(store);
         if (!needed.isKnown()) {
-            if (needed.manifests().hasDamaged() || needed.pinned().damaged()) {
+            if (needed.manifests().hasDamaged()
+                    || needed.pinned().damaged()
+                    || !needed.readers().snapshots().isEmpty()) {
                 next.poll();
             }
             return needed;

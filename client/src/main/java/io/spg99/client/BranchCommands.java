@@ -10,7 +10,7 @@ final class BranchCommands {
     static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
 
     /** What the answer to a creation has beyond the fields of a database. */
-    static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "connect");
+    static final List<String> LOGIN_FIELDS = List.of("pg_user", "pg_password", "dsn", "read_dsn", "connect");
 
     private BranchCommands() {}
 

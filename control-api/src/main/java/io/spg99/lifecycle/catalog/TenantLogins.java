@@ -39,14 +39,16 @@ final class TenantLogins {
     private static final String SELECT = """
             (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
-                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id)
+                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
+                    d.view ->> 'logical_replication' = 'true'
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ?
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
-                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id)
+                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
+                    d.view ->> 'logical_replication' = 'true'
              FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
@@ -231,7 +233,8 @@ final class TenantLogins {
                                         .orElse(PoolMode.TRANSACTION),
                                 Optional.ofNullable(rows.getString(8)),
                                 AddressRanges.parse(AllowedAddressRows.ranges(rows, 9)),
-                                rows.getBoolean(11)));
+                                rows.getBoolean(11),
+                                rows.getBoolean(12)));
             }
             // Somebody else's role may have a tenant's name: it comes after him, and is not meant.
         } while (rows.next() && tenant && rows.getBoolean(7));

@@ -33,10 +33,12 @@ final class AllDatabasesRoutes {
 
     private static final long ASK_LIMIT_MILLIS = 1000;
 
+    private final ApiServices services;
     private final Catalog catalog;
     private final Databases databases;
 
     AllDatabasesRoutes(ApiServices services) {
+        this.services = services;
         this.catalog = services.catalog();
         this.databases = services.databases();
     }
@@ -79,6 +81,7 @@ final class AllDatabasesRoutes {
                 .find(question)
                 .thenCompose(found -> asTheyAre(found.rows())
                         .thenCompose(this::withImports)
+                        .thenCompose(views -> ReadersFields.addDsn(views, services))
                         .thenApply(views -> {
                             Map<String, Object> json = new LinkedHashMap<>();
                             json.put("items", views);

@@ -77,6 +77,7 @@ final class CredentialRoutes {
         json.put("pg_user", credentials.pgUser());
         json.put("pg_password", credentials.password());
         json.put("dsn", lines.dsn(database.name()));
+        json.put(ReadersFields.READ_DSN, lines.readDsn(database.name()));
         json.put("connect", lines.of(database.name()));
         if (settings.operatorCertificate()) {
             json.put("platform_server_name", Protocol.PLATFORM_SERVER_NAME);

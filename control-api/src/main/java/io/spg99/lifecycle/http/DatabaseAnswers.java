@@ -15,10 +15,12 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 /** Turns the reply of a Database actor into a response. */
 final class DatabaseAnswers {
 
+    private final ApiServices services;
     private final Catalog catalog;
 
-    DatabaseAnswers(Catalog catalog) {
-        this.catalog = catalog;
+    DatabaseAnswers(ApiServices services) {
+        this.services = services;
+        this.catalog = services.catalog();
     }
 
     static ApiError notFound() {
@@ -54,6 +56,7 @@ final class DatabaseAnswers {
             ObjectNode json = AddressesField.with(view, allowed);
             more.forEach(json::putPOJO);
             return ImportField.addTo(List.of(json), catalog)
+                    .thenCompose(one -> ReadersFields.addDsn(one, services))
                     .thenApply(done -> Responses.json(status, json)
                             .addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed))));
         });

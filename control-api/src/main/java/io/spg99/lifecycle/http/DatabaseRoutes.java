@@ -47,6 +47,8 @@ final class DatabaseRoutes {
             "autoscale",
             "pool_mode",
             AddressesField.NAME,
+            ReadersFields.LOGICAL,
+            ReadersFields.REPLICAS,
             RetentionFields.HISTORY,
             RetentionFields.EXPIRY);
     private static final List<String> CHANGE = Stream.of(
@@ -89,7 +91,7 @@ final class DatabaseRoutes {
         this.catalog = services.catalog();
         this.databases = services.databases();
         this.settings = settings;
-        this.answers = new DatabaseAnswers(catalog);
+        this.answers = new DatabaseAnswers(services);
         this.sources = new Sources(services);
         this.builds = new BuildField(services);
         this.credentials = new CredentialRoutes(services, settings);
@@ -143,7 +145,10 @@ final class DatabaseRoutes {
         Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
         Optional<String> importSource = ImportField.read(request.body());
-        return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
+        CompletionStage<Tenant> supported = TenantRoutes.find(catalog, request)
+                .thenCompose(tenant ->
+                        ReadersFields.requireSupport(request.body(), services).thenApply(done -> tenant));
+        return supported.thenCompose(tenant -> {
             if (from.isPresent()) {
                 return sources.named(tenant, from.get())
                         .thenCompose(parent -> branch(
@@ -176,7 +181,9 @@ final class DatabaseRoutes {
     CompletionStage<HttpResponse> createFrom(ApiRequest request, Tenant tenant, String name, Copy from) {
         requireNotReserved(name);
         DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION).withFrom(from);
-        return addBranch(spec, AddressesField.read(request.body()).orElse(List.of()), false);
+        return ReadersFields.requireSupport(request.body(), services)
+                .thenCompose(done ->
+                        addBranch(spec, AddressesField.read(request.body()).orElse(List.of()), false));
     }
 
     /** @param poolMode applies unless the request names one */
@@ -255,7 +262,8 @@ final class DatabaseRoutes {
                 body.poolMode("pool_mode").orElse(before.poolMode()),
                 before.minProfileChosen(),
                 before.maxProfileChosen(),
-                retention);
+                retention,
+                ReadersFields.read(body, before.readers()));
     }
 
     private static Sizing sizing(DatabaseView view) {
@@ -270,7 +278,8 @@ final class DatabaseRoutes {
                         view.poolMode(),
                         view.minProfileChosen(),
                         view.maxProfileChosen(),
-                        RetentionFields.of(view)));
+                        RetentionFields.of(view),
+                        view.readers().settings()));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -292,7 +301,8 @@ final class DatabaseRoutes {
                 .thenApply(allowed -> views.stream()
                         .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
                         .toList())
-                .thenCompose(items -> ImportField.addTo(items, catalog));
+                .thenCompose(items -> ImportField.addTo(items, catalog))
+                .thenCompose(items -> ReadersFields.addDsn(items, services));
     }
 
     /** A name means the database that has it now. If none has, it means the deleted ones that had it. */
@@ -377,7 +387,9 @@ final class DatabaseRoutes {
     private CompletionStage<DatabaseReply> changeSettings(ApiRequest request, DatabaseView view) {
         Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
         Retention retention = RetentionFields.changed(request, sized.tunables().retention());
-        return databases.change(view.id(), tunables(request.body(), sized.tunables(), retention), sized.size());
+        Tunables wanted = tunables(request.body(), sized.tunables(), retention);
+        return ReadersFields.requireSupport(request.body(), services)
+                .thenCompose(done -> databases.change(view.id(), wanted, sized.size()));
     }
 
     /** Runs the changes of one database one after the other, each on the settings that the last one left. */

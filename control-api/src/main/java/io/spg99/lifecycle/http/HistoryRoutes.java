@@ -34,7 +34,7 @@ final class HistoryRoutes {
         this.catalog = services.catalog();
         this.histories = services.histories();
         this.sources = new Sources(services);
-        this.answers = new DatabaseAnswers(catalog);
+        this.answers = new DatabaseAnswers(services);
     }
 
     List<Route> routes() {

@@ -66,6 +66,14 @@ record SettingChanges(List<Change> changes) {
                                 after.history().historyRetention()),
                         new Change("expires_at", expiry(before), expiry(after)),
                         new Change(
+                                ReadersFields.LOGICAL,
+                                String.valueOf(before.readers().logicalReplication()),
+                                String.valueOf(after.readers().logicalReplication())),
+                        new Change(
+                                ReadersFields.REPLICAS,
+                                String.valueOf(before.readers().replicas()),
+                                String.valueOf(after.readers().replicas())),
+                        new Change(
                                 BuildField.NAME,
                                 before.history().postgresBuild().orElse(""),
                                 after.history().postgresBuild().orElse("")))

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.Retention;
 import java.time.Instant;
 import java.util.Arrays;
@@ -27,6 +28,10 @@ final class SettingsTag {
                     hash,
                     retention.formatHistory(),
                     retention.expiresAt().map(Instant::toString).orElse(""));
+        }
+        Readers readers = view.readers().settings();
+        if (!readers.equals(Readers.NONE)) {
+            hash = Objects.hash(hash, readers.logicalReplication(), readers.replicas());
         }
         if (!allowedAddresses.isEmpty()) {
             hash = Objects.hash(hash, allowedAddresses);

@@ -66,7 +66,8 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
                         tunables.poolMode(),
                         min.isPresent(),
                         max.isPresent(),
-                        tunables.retention()));
+                        tunables.retention(),
+                        tunables.readers()));
     }
 
     /** Whether the database has size {@code next} already, or the autoscaler goes on choosing its profile. */

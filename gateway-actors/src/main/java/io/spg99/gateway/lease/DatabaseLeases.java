@@ -5,6 +5,11 @@ package io.spg99.gateway.lease;
 public interface DatabaseLeases {
     void tell(String databaseId, LeaseCommand command);
 
+    /** Reports read sessions. The default is for databases that have no replicas. */
+    default void demand(String databaseId, ReplicaDemand demand) {
+        demand.replyTo().tell(ReplicaRoutes.NONE);
+    }
+
     /** The writer as it is reached from here: another machine has its own files at the same path as a socket of ours. */
     default WriterLocation seen(WriterLocation writer) {
         return writer;

@@ -12,6 +12,9 @@ public interface TenantDirectory {
     /** Whoever connects to this database gets the admin console: no tenant's has this name. */
     String CONSOLE = "spg99";
 
+    /** A client appends this to a database's name to use its replicas. No database has a dot in its name. */
+    String READ_SUFFIX = ".read";
+
     /** Empty if there is no such tenant. Fails if the directory cannot be asked (answered with 57P03). */
     CompletionStage<Optional<Tenant>> find(String pgUser);
 
@@ -32,8 +35,21 @@ public interface TenantDirectory {
      * @param verifier of a branch's own password, which lets the owner log in to this database and to no other. It has
      *     the salt and the iteration count of {@link Tenant#verifier}.
      * @param importing whether an import into it is unfinished
+     * @param logicalReplication whether it accepts replication connections
      */
-    record Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed, boolean importing) {
+    record Database(
+            String id,
+            PoolMode poolMode,
+            Optional<String> verifier,
+            AddressRanges allowed,
+            boolean importing,
+            boolean logicalReplication) {
+
+        /** A database without logical replication. */
+        public Database(
+                String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed, boolean importing) {
+            this(id, poolMode, verifier, allowed, importing, false);
+        }
         /** A complete database. */
         public Database(String id, PoolMode poolMode, Optional<String> verifier, AddressRanges allowed) {
             this(id, poolMode, verifier, allowed, false);

@@ -69,6 +69,17 @@ class LeaseMessagesTest {
                                             .ref())),
                             new LeaseCommand.Draining("gw", 2, 1, 0, 0),
                             new LeaseEvent.Resumed(2, 1),
+                            new ReplicaDemand(
+                                    "gw",
+                                    3,
+                                    2,
+                                    1,
+                                    List.of("a"),
+                                    actors.<ReplicaRoutes>createTestProbe().ref()),
+                            new ReplicaRoutes(
+                                    List.of(new ReplicaRoutes.Replica(
+                                            "a", new WriterLocation("host", 5432, Optional.empty()), 45, true)),
+                                    true),
                             new LeaseEvent.Revoked(2, LeaseEvent.Reason.STOPPED),
                             new LeaseEvent.Refused("57P03", "being deleted", "hint"))
                     .forEach(message -> actors.serializationTestKit().verifySerialization(message, true));

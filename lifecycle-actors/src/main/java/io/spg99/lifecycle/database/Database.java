@@ -3,6 +3,8 @@ package io.spg99.lifecycle.database;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.ReplicaDemand;
+import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.LifecycleMessage;
@@ -140,7 +142,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, JournalChoice.ENTITY_TYPE);
 
-    public sealed interface Command permits Request, FromGateway, Move, Leave, InternalMessage {}
+    public sealed interface Command permits Request, FromGateway, FromReaders, Move, Leave, InternalMessage {}
 
     /** A command that is sent once and gets exactly one answer, even if the actor stops or restarts first. */
     public sealed interface Request extends Command {
@@ -220,6 +222,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             })
             LeaseCommand command)
             implements Command, LifecycleMessage {}
+
+    /** A Gateway's report of its read sessions. */
+    public record FromReaders(ReplicaDemand demand) implements Command, LifecycleMessage {}
 
     /**
      * Prepares the database to leave the sender's node. The sender repeats this for as long as it wants the move.
@@ -548,6 +553,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Inspected inspected -> runNow(() -> status.onInspected(nothing, inspected));
             case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
+            case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
             case Move move -> runNow(() -> move.replyTo().tell(new Movable(actor.id(), move.generation())));
             case Leave leave -> Effect().stop();
             case Recovered signal -> onRecoveredWithoutDatabase();
@@ -586,6 +592,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case ShowHistory show -> runNow(() -> questions.onShow(database, show));
             case Restore restore -> perform(database, restoration.onRestore(database, restore));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
+            case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
             case Move move -> runNow(() -> moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -102,6 +103,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public void tell(String databaseId, LeaseCommand command) {
         sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.FromGateway(command));
+    }
+
+    @Override
+    public void demand(String databaseId, ReplicaDemand demand) {
+        sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.FromReaders(demand));
     }
 
     @Override

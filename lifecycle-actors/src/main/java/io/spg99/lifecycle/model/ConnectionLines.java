@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.gateway.login.TenantDirectory;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -23,8 +24,14 @@ public record ConnectionLines(String gateway, String user, String password, Opti
         return uri("postgres", database, "require");
     }
 
+    /** The URI of the database's replicas. */
+    public String readDsn(String database) {
+        return dsn(database + TenantDirectory.READ_SUFFIX);
+    }
+
     private String uri(String scheme, String database, String sslMode) {
-        return scheme + "://" + user + ":" + password + "@" + gateway + "/" + database + "?sslmode=" + sslMode
+        return scheme + "://" + user + (password.isEmpty() ? "" : ":" + password) + "@" + gateway + "/" + database
+                + "?sslmode=" + sslMode
                 + ca.map(file -> "&sslrootcert=" + encoded(file)).orElse("");
     }
 

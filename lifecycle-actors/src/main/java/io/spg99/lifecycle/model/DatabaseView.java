@@ -63,7 +63,8 @@ public record DatabaseView(
         PoolMode poolMode,
         Boolean minProfileChosen,
         Boolean maxProfileChosen,
-        @JsonUnwrapped HistoryView history)
+        @JsonUnwrapped HistoryView history,
+        @JsonUnwrapped ReadersView readers)
         implements LifecycleMessage {
 
     public DatabaseView {
@@ -71,6 +72,80 @@ public record DatabaseView(
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
+    }
+
+    /** Without slots and replicas. */
+    public DatabaseView(
+            String id,
+            String name,
+            String tenant,
+            Profile size,
+            String state,
+            String timelineId,
+            int generation,
+            Optional<String> workerId,
+            Instant createdAt,
+            Optional<Instant> lastUsedAt,
+            int activeConnections,
+            int currentScale,
+            int targetScale,
+            Profile currentProfile,
+            Profile targetProfile,
+            Optional<Profile> candidateProfile,
+            String scaleState,
+            boolean freezeNewCheckouts,
+            Optional<String> scaleFailureReason,
+            String idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            Optional<String> lastError,
+            Optional<Long> storageBytes,
+            Optional<String> walLsn,
+            Optional<String> snapshotLsn,
+            Optional<String> scaleReason,
+            Optional<String> autoscaleDecision,
+            Optional<String> profileEnforcement,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen,
+            HistoryView history) {
+        this(
+                id,
+                name,
+                tenant,
+                size,
+                state,
+                timelineId,
+                generation,
+                workerId,
+                createdAt,
+                lastUsedAt,
+                activeConnections,
+                currentScale,
+                targetScale,
+                currentProfile,
+                targetProfile,
+                candidateProfile,
+                scaleState,
+                freezeNewCheckouts,
+                scaleFailureReason,
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                lastError,
+                storageBytes,
+                walLsn,
+                snapshotLsn,
+                scaleReason,
+                autoscaleDecision,
+                profileEnforcement,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                history,
+                ReadersView.of(Readers.NONE));
     }
 
     /** With the default retention, and nothing known of its history. */
@@ -251,7 +326,8 @@ public record DatabaseView(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
-                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)));
+                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)),
+                ReadersView.of(tunables.readers()));
     }
 
     /** {@code scale_state} when no change of profile is under way. */

@@ -21,7 +21,8 @@ public record Tunables(
         Boolean minProfileChosen,
         Boolean maxProfileChosen,
 
-        Retention retention) {
+        Retention retention,
+        Readers readers) {
 
     public Tunables {
         // Events that are older than it have none.
@@ -30,6 +31,29 @@ public record Tunables(
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
         retention = Objects.requireNonNullElse(retention, Retention.DEFAULT);
+        readers = Objects.requireNonNullElse(readers, Readers.NONE);
+    }
+
+    /** Without logical replication and replicas. */
+    public Tunables(
+            Duration idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen,
+            Retention retention) {
+        this(
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                retention,
+                Readers.NONE);
     }
 
     /** With the default retention. */
@@ -54,7 +78,28 @@ public record Tunables(
 
     public Tunables with(Retention changed) {
         return new Tunables(
-                idleTimeout, autoscale, minProfile, maxProfile, poolMode, minProfileChosen, maxProfileChosen, changed);
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                changed,
+                readers);
+    }
+
+    public Tunables with(Readers changed) {
+        return new Tunables(
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                retention,
+                changed);
     }
 
     /** The limits count as chosen if they differ from each other. */

@@ -19,6 +19,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -112,7 +113,11 @@ public final class DatabaseStatus {
                 .relocation()
                 .nodeOf(actor.id(), database.generation())
                 .orElse(actor.services().workerId());
-        return live.view(database, worker, actor.services().enforced(), history(database));
+        return live.view(database, worker, actor.services().enforced(), history(database), readers(database));
+    }
+
+    private ReadersView readers(Existing database) {
+        return ReadersView.of(database.spec().tunables().readers());
     }
 
     public void setRestoreTrouble(Optional<String> reason) {

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
@@ -31,7 +32,7 @@ record LiveStatus(
         Optional<String> trouble,
         Optional<String> decision) {
 
-    DatabaseView view(Existing database, String worker, boolean enforced, HistoryView history) {
+    DatabaseView view(Existing database, String worker, boolean enforced, HistoryView history, ReadersView readers) {
         DatabaseSpec spec = database.spec();
         Tunables tunables = spec.tunables();
         Measures all = measures.or(database.measures());
@@ -71,6 +72,7 @@ record LiveStatus(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
-                history);
+                history,
+                readers);
     }
 }

@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
             ImportBench.class,
             LargeBench.class,
             ReadBench.class,
+            ReadersBench.class,
             RedoBench.class,
             RemoteBench.class,
             StorageBench.class,

@@ -44,11 +44,7 @@ final class ImportSource implements AutoCloseable {
 
     /** Returns libpq's variables for a login without a password. */
     Map<String, String> login() {
-        return Map.of(
-                "PGHOST", "127.0.0.1",
-                "PGPORT", String.valueOf(server.port()),
-                "PGUSER", "local",
-                "PGDATABASE", "postgres");
+        return server.login();
     }
 
     String dsn() {

@@ -41,16 +41,33 @@ final class PlatformParent implements Parent {
 
     @Override
     public Connection connect() throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(name), dev.user(), dev.password());
+        return DriverManager.getConnection(jdbcUrl(), dev.user(), dev.password());
+    }
+
+    Connection connectToReplica() throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(name + ".read"), dev.user(), dev.password());
+    }
+
+    String jdbcUrl() {
+        return dev.jdbcUrl(name);
+    }
+
+    PgBench pgbench() {
+        Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+        login.put("PGDATABASE", name);
+        return new PgBench(name, login);
+    }
+
+    /** @param settings a JSON object */
+    void change(String settings) {
+        accepted(api.call("PATCH", list + "/" + name, settings));
     }
 
     @Override
     public void fill() throws IOException, SQLException {
         accepted(api.post(list, "{\"name\": \"%s\", \"idle_timeout\": \"never\"}".formatted(name)));
-        Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
-        login.put("PGDATABASE", name);
         try (Connection connection = connect()) {
-            PgBenchTables.fill(new PgBench(name, login), connection, accounts);
+            PgBenchTables.fill(pgbench(), connection, accounts);
         }
     }
 

@@ -8,7 +8,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Map;
 
 /** A stock server, which is copied with {@code pg_basebackup}. */
 final class StockParent implements Parent, AutoCloseable {
@@ -43,13 +42,8 @@ final class StockParent implements Parent, AutoCloseable {
 
     @Override
     public void fill() throws IOException, SQLException {
-        Map<String, String> login = Map.of(
-                "PGHOST", "127.0.0.1",
-                "PGPORT", String.valueOf(server.port()),
-                "PGUSER", "local",
-                "PGDATABASE", "postgres");
         try (Connection connection = connect()) {
-            PgBenchTables.fill(new PgBench("stock", login), connection, accounts);
+            PgBenchTables.fill(new PgBench("stock", server.login()), connection, accounts);
         }
     }
 

@@ -22,9 +22,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -176,11 +178,26 @@ public final class LocalPostgres implements AutoCloseable {
         return user;
     }
 
-    /** Starts the server and returns when it says that it accepts connections; no standby does. */
+    /** Starts a primary and returns when it accepts connections. */
     public void start() throws IOException {
         PostgresProcess started = launch();
+        await(started, started.ready().toCompletableFuture());
+    }
+
+    /** Starts a hot standby and returns when it accepts connections. */
+    public void startStandby() throws IOException {
+        CompletableFuture<Void> readable = new CompletableFuture<>();
+        PostgresProcess started = launch(line -> {
+            if (line.endsWith("ready to accept read-only connections")) {
+                readable.complete(null);
+            }
+        });
+        await(started, readable);
+    }
+
+    private static void await(PostgresProcess started, CompletableFuture<Void> ready) throws IOException {
         try {
-            started.ready().toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            ready.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException | InterruptedException e) {
             throw new IOException("the local PostgreSQL did not start: " + started.lastError(), e);
         }
@@ -188,12 +205,16 @@ public final class LocalPostgres implements AutoCloseable {
 
     /** Starts the server and returns at once. */
     public PostgresProcess launch() throws IOException {
+        return launch(line -> {});
+    }
+
+    private PostgresProcess launch(Consumer<String> log) throws IOException {
         Map<String, String> all = new HashMap<>(settings);
         all.put("listen_addresses", "127.0.0.1");
         all.put("port", String.valueOf(port));
         all.put("unix_socket_directories", socketDirectory().toString());
-        PostgresProcess started = PostgresProcess.start(
-                new PostgresProcess.Launch(binaries, user, data, environment, all, false, line -> {}));
+        PostgresProcess started =
+                PostgresProcess.start(new PostgresProcess.Launch(binaries, user, data, environment, all, false, log));
         server = started;
         return started;
     }
@@ -230,8 +251,20 @@ public final class LocalPostgres implements AutoCloseable {
     }
 
     public Connection connect() throws SQLException {
-        return DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:%d/postgres?sslmode=disable".formatted(port), "local", "");
+        return DriverManager.getConnection(jdbcUrl(), "local", "");
+    }
+
+    public String jdbcUrl() {
+        return "jdbc:postgresql://127.0.0.1:%d/postgres?sslmode=disable".formatted(port);
+    }
+
+    /** Returns libpq's variables for a login without a password. */
+    public Map<String, String> login() {
+        return Map.of(
+                "PGHOST", "127.0.0.1",
+                "PGPORT", String.valueOf(port),
+                "PGUSER", "local",
+                "PGDATABASE", "postgres");
     }
 
     /** Fast shutdown, and waits for it. */

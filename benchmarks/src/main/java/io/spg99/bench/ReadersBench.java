@@ -1,0 +1,210 @@
+package io.spg99.bench;
+
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LocalPostgres;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Read replicas beside stock streaming replication, and change streams beside stock decoding. */
+@Command(
+        name = "readers",
+        description = "The lag and the start of a replica, and the rate of logical decoding, beside stock PostgreSQL.",
+        mixinStandardHelpOptions = true)
+final class ReadersBench extends Benchmark {
+
+    private static final int CLIENTS = 4;
+    private static final int WAKES_PER_ROUND = 5;
+
+    /** The node starts its next spare server in this time. */
+    private static final Duration BETWEEN_WAKES = Duration.ofMillis(500);
+
+    private enum Row {
+        LAG,
+        WAKE,
+        DECODE
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--size",
+            defaultValue = "60MB",
+            description = "Size of the database, such as 5GB (default: ${DEFAULT-VALUE}).")
+    private String size;
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "What to measure: lag, wake, decode (default: all).")
+    private Set<Row> rows = EnumSet.allOf(Row.class);
+
+    @Option(
+            names = "--rounds",
+            defaultValue = "3",
+            description = "Interleaved rounds of each row, after one to warm up (default: ${DEFAULT-VALUE}).")
+    private int rounds;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "8",
+            description = "How long pgbench runs in a round of lag (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
+    @Override
+    void checkOptions() {
+        if (rounds < 1 || seconds < 1) {
+            throw new ParameterException(spec.commandLine(), "--rounds and --seconds must be at least 1.");
+        }
+        PgBenchTables.megabytes(spec, size);
+    }
+
+    @Override
+    void measure(Path directory) throws Exception {
+        System.out.println("starting in " + directory);
+        try (DevProcess dev = DevProcess.start(directory.resolve("platform"))) {
+            PlatformParent database =
+                    new PlatformParent(dev, PgBenchTables.accounts(PgBenchTables.megabytes(spec, size)));
+            database.fill();
+            try (Connection writer = database.connect()) {
+                ReplicaLag.createMarker(writer);
+            }
+            for (Row row : rows) {
+                database.rest();
+                database.change("{\"replicas\": 1, \"logical_replication\": %b}".formatted(row == Row.DECODE));
+                switch (row) {
+                    case LAG -> lag(directory, database);
+                    case WAKE -> wake(database);
+                    case DECODE -> decode(directory, dev, database);
+                }
+            }
+        }
+    }
+
+    private void lag(Path directory, PlatformParent database) throws Exception {
+        System.out.printf("from a commit until a replica shows it, under %d pgbench clients%n", CLIENTS);
+        Samples stockLags = new Samples();
+        Samples ownLags = new Samples();
+        try (LocalPostgres primary = filledStock(directory.resolve("primary"), database.accounts());
+                LocalPostgres standby = primary.standby(directory.resolve("standby"), "replica")) {
+            primary.start();
+            standby.startStandby();
+            try (Connection stockWriter = primary.connect();
+                    Connection stockReplica = standby.connect();
+                    Connection writer = database.connect();
+                    Connection replica = database.connectToReplica()) {
+                PgBench stock = new PgBench("stock", primary.login());
+                for (int round = 0; round <= rounds; round++) {
+                    double stockRate = underLoad(stock, stockWriter, stockReplica, afterWarmUp(round, stockLags));
+                    double ownRate = underLoad(database.pgbench(), writer, replica, afterWarmUp(round, ownLags));
+                    System.out.printf(
+                            Locale.ROOT, "  round %d: stock %.0f tps, SPG99 %.0f tps%n", round, stockRate, ownRate);
+                }
+            }
+        }
+        print("stock standby", stockLags);
+        print("replica", ownLags);
+    }
+
+    /** Returns a stopped server. */
+    private static LocalPostgres filledStock(Path directory, int accounts) throws IOException, SQLException {
+        try (LocalPostgres server = LocalPostgres.create(directory)) {
+            server.start();
+            try (Connection connection = server.connect()) {
+                ReplicaLag.createMarker(connection);
+                PgBenchTables.fill(new PgBench("stock", server.login()), connection, accounts);
+            }
+            return server;
+        }
+    }
+
+    /** Returns pgbench's transactions per second. */
+    private double underLoad(PgBench pgbench, Connection writer, Connection replica, Samples lags) throws Exception {
+        try (ExecutorService background = Executors.newSingleThreadExecutor()) {
+            Future<PgBench.Result> load =
+                    background.submit(() -> pgbench.run(CLIENTS, Duration.ofSeconds(seconds), List.of()));
+            ReplicaLag.sample(writer, replica, load, lags);
+            return load.get().tps();
+        }
+    }
+
+    private void wake(PlatformParent database) throws Exception {
+        System.out.println("from connect to the first row, at " + size);
+        Samples writers = new Samples();
+        Samples replicas = new Samples();
+        Samples both = new Samples();
+        for (int wake = 0; wake < (rounds + 1) * WAKES_PER_ROUND; wake++) {
+            int round = wake / WAKES_PER_ROUND;
+            afterWarmUp(round, writers).add(toFirstRow(database, false));
+            afterWarmUp(round, replicas).add(toFirstRow(database, true));
+            database.rest();
+            afterWarmUp(round, both).add(toFirstRow(database, true));
+            database.rest();
+        }
+        print("writer", writers);
+        print("replica of a running writer", replicas);
+        print("replica of a sleeping writer", both);
+    }
+
+    private static Duration toFirstRow(PlatformParent database, boolean onReplica) throws Exception {
+        Thread.sleep(BETWEEN_WAKES);
+        long begin = System.nanoTime();
+        try (Connection connection = onReplica ? database.connectToReplica() : database.connect()) {
+            ReplicaLag.readMarker(connection, onReplica);
+            return Duration.ofNanos(System.nanoTime() - begin);
+        }
+    }
+
+    private void decode(Path directory, DevProcess dev, PlatformParent database) throws Exception {
+        System.out.printf(Locale.ROOT, "a consumer of pgoutput reads a backlog of %,d inserts%n", DecodingRate.ROWS);
+        Samples stockTimes = new Samples();
+        Samples ownTimes = new Samples();
+        try (LocalPostgres server = LocalPostgres.create(directory.resolve("publisher"))) {
+            server.set("wal_level", "logical");
+            server.start();
+            DecodingRate stock = new DecodingRate(server.jdbcUrl(), "local", "");
+            DecodingRate own = new DecodingRate(database.jdbcUrl(), dev.user(), dev.password());
+            for (int round = 0; round <= rounds; round++) {
+                String name = "backlog_" + round;
+                own.writeBacklog(name);
+                stock.writeBacklog(name);
+                afterWarmUp(round, stockTimes).add(stock.consume(name));
+                afterWarmUp(round, ownTimes).add(own.consume(name));
+            }
+        }
+        print("stock, without TLS", stockTimes);
+        print("SPG99", ownTimes);
+        System.out.printf(
+                Locale.ROOT, "  ratio of the rates: %.2f%n", stockTimes.medianMillis() / ownTimes.medianMillis());
+    }
+
+    /** The samples of round 0 are discarded. */
+    private static Samples afterWarmUp(int round, Samples samples) {
+        return round == 0 ? new Samples() : samples;
+    }
+
+    private static void print(String name, Samples samples) {
+        System.out.printf(
+                Locale.ROOT,
+                "  %-30s median %7.1f ms, p99 %7.1f ms%n",
+                name,
+                samples.medianMillis(),
+                samples.percentileMillis(99));
+    }
+}

@@ -1,0 +1,66 @@
+package io.spg99.bench;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.Future;
+
+/** Measures the time from an acknowledged commit until a query on a replica sees it. */
+final class ReplicaLag {
+
+    private static final Duration BETWEEN_QUERIES = Duration.ofMillis(1);
+
+    /** A prime, so that the commits do not keep step with a timer of the servers. */
+    private static final Duration BETWEEN_COMMITS = Duration.ofMillis(17);
+
+    private ReplicaLag() {}
+
+    static void createMarker(Connection writer) throws SQLException {
+        try (Statement statement = writer.createStatement()) {
+            statement.execute("CREATE TABLE marker AS SELECT 0::bigint AS number");
+        }
+    }
+
+    /** Adds a sample for each commit, until the load has ended. */
+    static void sample(Connection writer, Connection replica, Future<?> load, Samples lags)
+            throws SQLException, InterruptedException {
+        while (!load.isDone()) {
+            lags.add(ofOneCommit(writer, replica));
+            Thread.sleep(BETWEEN_COMMITS);
+        }
+    }
+
+    private static Duration ofOneCommit(Connection writer, Connection replica)
+            throws SQLException, InterruptedException {
+        long number;
+        try (PreparedStatement update =
+                        writer.prepareStatement("UPDATE marker SET number = number + 1 RETURNING number");
+                ResultSet row = update.executeQuery()) {
+            row.next();
+            number = row.getLong(1);
+        }
+        long acknowledged = System.nanoTime();
+        while (readMarker(replica, true) < number) {
+            if (System.nanoTime() - acknowledged > Parent.LIMIT.toNanos()) {
+                throw new IllegalStateException("the replica does not follow its writer");
+            }
+            Thread.sleep(BETWEEN_QUERIES);
+        }
+        return Duration.ofNanos(System.nanoTime() - acknowledged);
+    }
+
+    /** Fails if the wrong kind of server answers, because a Gateway can send a reader to the writer. */
+    static long readMarker(Connection connection, boolean onReplica) throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement("SELECT number, pg_is_in_recovery() FROM marker");
+                ResultSet row = select.executeQuery()) {
+            row.next();
+            if (row.getBoolean(2) != onReplica) {
+                throw new IllegalStateException("the query did not run on " + (onReplica ? "a replica" : "the writer"));
+            }
+            return row.getLong(1);
+        }
+    }
+}

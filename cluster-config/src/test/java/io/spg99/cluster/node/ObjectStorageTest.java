@@ -16,6 +16,7 @@ import io.spg99.storage.object.S3ObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -51,7 +52,9 @@ class ObjectStorageTest {
             String signed = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
             asked.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + " "
                     + signed.replaceAll(".*Credential=([^/]*)/[0-9]*/([^/]*)/.*", "$1 $2"));
-            exchange.sendResponseHeaders(404, -1);
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(404, 0);
+            exchange.getResponseBody().write("<Error><Code>NoSuchKey</Code></Error>".getBytes(StandardCharsets.UTF_8));
             exchange.close();
         });
         server.start();
@@ -73,7 +76,7 @@ class ObjectStorageTest {
         } finally {
             server.stop(0);
         }
-        assertEquals("HEAD /pages/a/platform/timelines/x key eu-north-1", asked.getLast());
+        assertEquals("GET /pages/a/platform/timelines/x key eu-north-1", asked.getLast());
     }
 
     @Test

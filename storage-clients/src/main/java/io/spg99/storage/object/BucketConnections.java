@@ -77,7 +77,7 @@ final class BucketConnections implements SdkHttpClient {
         long began = System.nanoTime();
         try {
             HttpExecuteResponse response = prepared.call();
-            outcome = outcome(response.httpResponse().statusCode());
+            outcome = outcome(operation, response.httpResponse().statusCode());
             if (outcome == Outcome.OK && operation != Operation.HEAD) {
                 bytes = length(operation == Operation.PUT ? request : response.httpResponse());
             }
@@ -88,18 +88,21 @@ final class BucketConnections implements SdkHttpClient {
     }
 
     private static Operation operation(SdkHttpRequest request) {
+        if (request.matchingHeaders("Range").contains(S3ObjectStore.FIRST_BYTE)) {
+            return Operation.HEAD;
+        }
         return switch (request.method()) {
             case GET ->
                 request.firstMatchingRawQueryParameter("list-type").isPresent() ? Operation.LIST : Operation.GET;
-            case HEAD -> Operation.HEAD;
             case DELETE -> Operation.DELETE;
             default -> Operation.PUT;
         };
     }
 
-    private static Outcome outcome(int status) {
+    private static Outcome outcome(Operation operation, int status) {
         return switch (status) {
-            case S3ObjectStore.NOT_FOUND, S3ObjectStore.RANGE_NOT_SATISFIABLE -> Outcome.NOT_FOUND;
+            case S3ObjectStore.NOT_FOUND -> Outcome.NOT_FOUND;
+            case S3ObjectStore.RANGE_NOT_SATISFIABLE -> operation == Operation.HEAD ? Outcome.OK : Outcome.NOT_FOUND;
             case S3ObjectStore.CONFLICT, S3ObjectStore.PRECONDITION_FAILED -> Outcome.CONFLICT;
             default -> status / 100 == 2 ? Outcome.OK : Outcome.ERROR;
         };

@@ -52,7 +52,7 @@ public final class BucketProbe implements AutoCloseable {
      */
     public Optional<Fault> readMissing() {
         try {
-            store.readAtMost(new ObjectRange("probe/missing", 0, 1));
+            store.readAtMost(new ObjectRange("probe/missing", 0, CONTENT.length));
             return Optional.empty();
         } catch (IOException e) {
             return e.getCause() instanceof NoSuchKeyException ? Optional.empty() : Optional.of(explain("read", e));

@@ -34,6 +34,8 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -77,6 +79,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
 
     /** Before the second attempt of a put that met another one's; twice as long before each further one. */
     private static final Duration CONFLICT_PAUSE = Duration.ofMillis(200);
+
+    /** The range of a request that only asks whether an object exists. */
+    static final String FIRST_BYTE = "bytes=0-0";
 
     static final int NOT_FOUND = 404;
     static final int CONFLICT = 409;
@@ -385,7 +390,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         try {
             return client.getObject(
                     request -> request.bucket(bucket).key(name).range(range),
-                    (response, body) -> receive(part, response, body));
+                    (response, body) -> receive(part.offset(), part.length(), response, body));
         } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return new byte[0];
@@ -397,16 +402,16 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     /** Reads the body straight into its array. The SDK repeats the request if the body breaks off. */
-    private static byte[] receive(ObjectRange part, GetObjectResponse response, AbortableInputStream body) {
+    private static byte[] receive(long offset, int length, GetObjectResponse response, AbortableInputStream body) {
         Long declared = response.contentLength();
         boolean fromStart = response.contentRange() == null;
-        if ((fromStart && part.offset() > 0) || (declared != null && declared > part.length())) {
+        if ((fromStart && offset > 0) || (declared != null && declared > length)) {
             body.abort();
             throw NonRetryableException.create("the server ignores the header Range");
         }
         try {
             if (declared == null) {
-                return body.readNBytes(part.length());
+                return body.readNBytes(length);
             }
             byte[] bytes = new byte[declared.intValue()];
             if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
@@ -427,13 +432,19 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         return isThere(name(key));
     }
 
+    /** Reads one byte. The answer to a HEAD has no error code, so it is the same for a missing object and bucket. */
     private boolean isThere(String name) throws IOException {
         try {
-            client.headObject(request -> request.bucket(bucket).key(name));
+            client.getObject(
+                    request -> request.bucket(bucket).key(name).range(FIRST_BYTE),
+                    (response, body) -> receive(0, 1, response, body));
             return true;
+        } catch (NoSuchKeyException e) {
+            return false;
         } catch (S3Exception e) {
-            if (e.statusCode() == NOT_FOUND) {
-                return false;
+            if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+                // The object is empty.
+                return true;
             }
             throw failed("looked for", name, e);
         } catch (SdkException e) {
@@ -516,8 +527,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         });
     }
 
+    /**
+     * Only the code NoSuchKey means that an object is missing. A missing bucket or a misconfigured proxy also answers
+     * 404, and callers delete and start things because an object is missing.
+     */
     private IOException failed(String what, String name, Exception cause) {
-        if (cause instanceof S3Exception s3 && s3.statusCode() == NOT_FOUND && !what.equals("written")) {
+        if (cause instanceof NoSuchBucketException) {
+            return new IOException("the bucket does not exist: bucket=" + bucket, cause);
+        }
+        if (cause instanceof NoSuchKeyException && !what.equals("written")) {
             FileNotFoundException missing = new FileNotFoundException("no such object: key=" + name);
             missing.initCause(cause);
             return missing;

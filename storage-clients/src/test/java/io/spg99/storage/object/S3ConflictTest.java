@@ -3,6 +3,7 @@ package io.spg99.storage.object;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -37,6 +38,7 @@ class S3ConflictTest {
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final AtomicInteger conflicts = new AtomicInteger();
     private volatile boolean exists;
+    private volatile String notFound = "<Error><Code>NoSuchKey</Code></Error>";
     private HttpServer server;
     private S3ObjectStore store;
 
@@ -71,9 +73,8 @@ class S3ConflictTest {
             send(exchange, 409, "<Error><Code>ConditionalRequestConflict</Code><Message>again</Message></Error>");
         } else if ((completes || writes) && exists) {
             send(exchange, 412, "<Error><Code>PreconditionFailed</Code><Message>it is there</Message></Error>");
-        } else if (method.equals("HEAD")) {
-            exchange.sendResponseHeaders(exists ? 200 : 404, -1);
-            exchange.close();
+        } else if (method.equals("GET")) {
+            send(exchange, exists ? 200 : 404, exists ? "" : notFound);
         } else if (begins) {
             send(
                     exchange,
@@ -95,6 +96,14 @@ class S3ConflictTest {
 
     private long calls(String name) {
         return calls.stream().filter(name::equals).count();
+    }
+
+    @Test
+    void givenAProxyThatAnswers404_whenAnObjectIsRead_thenItIsNotTakenForMissing() {
+        notFound = "default backend - 404";
+
+        assertThrowsExactly(IOException.class, () -> store.exists("a"));
+        assertThrowsExactly(IOException.class, () -> store.open("a"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
@@ -27,6 +28,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -39,6 +41,7 @@ class S3ObjectStoreTest {
     @TempDir
     static Path directory;
 
+    private static int port;
     private static Process server;
     private static S3ObjectStore store;
     private static FaultyProxy proxy;
@@ -48,7 +51,7 @@ class S3ObjectStoreTest {
 
     @BeforeAll
     static void start() throws Exception {
-        int port = FreePort.on(InetAddress.getLoopbackAddress());
+        port = FreePort.on(InetAddress.getLoopbackAddress());
         String jar = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .filter(path -> path.contains("s3mock"))
                 .findFirst()
@@ -80,10 +83,14 @@ class S3ObjectStoreTest {
     }
 
     private static S3Settings settings(int port) {
+        return settings(port, "spg99");
+    }
+
+    private static S3Settings settings(int port, String bucket) {
         return new S3Settings(
                 Optional.of(URI.create("http://127.0.0.1:" + port)),
                 "us-east-1",
-                "spg99",
+                bucket,
                 "a/platform",
                 Optional.of(new S3Settings.Credentials("key", "secret")));
     }
@@ -118,6 +125,33 @@ class S3ObjectStoreTest {
         assertArrayEquals(new byte[] {2, 3}, read("images/b"));
         assertTrue(store.exists("images/a"));
         assertFalse(store.exists("images/c"));
+    }
+
+    @Test
+    void givenAnEmptyObject_whenLookedFor_thenItExists() throws IOException {
+        store.putIfAbsent("markers/empty", new byte[0]);
+
+        assertTrue(store.exists("markers/empty"));
+    }
+
+    @Test
+    void givenNoBucket_whenAnyCallIsMade_thenItsErrorIsNotThatOfAMissingObject() {
+        try (S3ObjectStore missing = new S3ObjectStore(settings(port, "absent"))) {
+            List<Executable> calls = List.of(
+                    () -> missing.exists("a"),
+                    () -> missing.open("a"),
+                    () -> missing.read("a", 1, 2),
+                    () -> missing.list("a/"),
+                    () -> missing.listDirectories("a/"),
+                    () -> missing.putIfAbsent("a", new byte[1]),
+                    () -> missing.delete("a"));
+
+            for (Executable call : calls) {
+                assertEquals(
+                        "the bucket does not exist: bucket=absent",
+                        assertThrowsExactly(IOException.class, call).getMessage());
+            }
+        }
     }
 
     @Test

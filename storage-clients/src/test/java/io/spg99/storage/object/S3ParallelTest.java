@@ -88,12 +88,12 @@ class S3ParallelTest {
             String query = Objects.requireNonNullElse(exchange.getRequestURI().getQuery(), "");
             queries.add(query);
             String method = exchange.getRequestMethod();
-            if (method.equals("HEAD") || exchange.getRequestURI().getPath().endsWith("/absent")) {
-                exchange.sendResponseHeaders(404, -1);
+            if (method.equals("GET") && exchange.getRequestURI().getPath().endsWith("/absent")) {
+                send(exchange, 404, "<Error><Code>NoSuchKey</Code></Error>");
             } else if (method.equals("POST")) {
-                send(exchange, "<Result><UploadId>1</UploadId></Result>");
+                send(exchange, 200, "<Result><UploadId>1</UploadId></Result>");
             } else if (query.contains("list-type")) {
-                send(exchange, listing());
+                send(exchange, 200, listing());
             } else {
                 together.await(60, TimeUnit.SECONDS);
                 if (method.equals("GET")) {
@@ -116,14 +116,14 @@ class S3ParallelTest {
         return xml.append("</ListBucketResult>").toString();
     }
 
-    private static void send(HttpExchange exchange, String body) throws IOException {
-        exchange.sendResponseHeaders(200, body.length());
+    private static void send(HttpExchange exchange, int status, String body) throws IOException {
+        exchange.sendResponseHeaders(status, body.length());
         exchange.getResponseBody().write(body.getBytes(StandardCharsets.US_ASCII));
     }
 
     private void sendRange(HttpExchange exchange) throws IOException {
         if (exchange.getRequestURI().getPath().endsWith("/whole")) {
-            send(exchange, "ab");
+            send(exchange, 200, "ab");
             return;
         }
         String range = exchange.getRequestHeaders().getFirst("Range").substring("bytes=".length());
@@ -199,7 +199,7 @@ class S3ParallelTest {
     void givenALargeFile_whenPut_thenItsPartsAreSentAtOnce(@TempDir Path directory) throws IOException {
         together = new CyclicBarrier(2);
 
-        assertTrue(store.putIfAbsent("a", Files.write(directory.resolve("a"), new byte[S3ObjectStore.PART + 7])));
+        assertTrue(store.putIfAbsent("absent", Files.write(directory.resolve("a"), new byte[S3ObjectStore.PART + 7])));
 
         assertTrue(observed.containsAll(List.of("PUT OK " + S3ObjectStore.PART, "PUT OK 7")), observed::toString);
     }
@@ -208,7 +208,7 @@ class S3ParallelTest {
     void givenAnObserver_whenRequestsEnd_thenItIsToldOfEach() throws IOException {
         store.putIfAbsent("a", new byte[5]);
         store.read("a", 1, 3);
-        store.exists("a");
+        store.exists("absent");
         store.list("a/");
 
         assertEquals(

@@ -206,7 +206,9 @@ ENUM_TYPE(NodeTag);
 #define T_AlterTableStmt 144
 #define T_AlterTableCmd 146
 #define T_GrantRoleStmt 152
+#define T_CopyStmt 154
 #define T_VariableSetStmt 155
+#define T_VariableShowStmt 156
 #define T_CreateStmt 157
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
@@ -216,8 +218,13 @@ ENUM_TYPE(NodeTag);
 #define T_AlterRoleStmt 183
 #define T_AlterRoleSetStmt 184
 #define T_CommentStmt 196
+#define T_DeclareCursorStmt 198
+#define T_ClosePortalStmt 199
+#define T_FetchStmt 200
 #define T_CreateFunctionStmt 205
 #define T_AlterFunctionStmt 207
+#define T_DoStmt 208
+#define T_CallStmt 210
 #define T_RenameStmt 212
 #define T_AlterObjectSchemaStmt 214
 #define T_AlterOwnerStmt 215
@@ -232,6 +239,8 @@ ENUM_TYPE(NodeTag);
 #define T_ExplainStmt 238
 #define T_CreateTableAsStmt 239
 #define T_DiscardStmt 242
+#define T_LockStmt 243
+#define T_ConstraintsSetStmt 244
 #define T_PrepareStmt 249
 #define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
@@ -319,7 +328,9 @@ ENUM_TYPE(AlterTableType);
 #define AT_DisableTrigUser 45
 
 ENUM_TYPE(TransactionStmtKind);
+#define TRANS_STMT_PREPARE 7
 #define TRANS_STMT_COMMIT_PREPARED 8
+#define TRANS_STMT_ROLLBACK_PREPARED 9
 
 typedef uint64_t AclMode;
 #define ACL_CREATE 512
@@ -513,6 +524,14 @@ typedef struct
     NodeTag type;
     DiscardMode target;
 } DiscardStmt;
+
+typedef struct
+{
+    NodeTag type;
+    List *relations;
+    int mode;
+    MORE_FIELDS
+} LockStmt;
 
 typedef struct
 {
@@ -772,6 +791,7 @@ extern void scanner_finish(core_yyscan_t scanner);
 /*** tcop/utility.h ***/
 
 ENUM_TYPE(ProcessUtilityContext);
+ENUM_TYPE(CommandTag);
 
 typedef struct ParamListInfoData *ParamListInfo;
 typedef struct QueryEnvironment QueryEnvironment;
@@ -783,6 +803,8 @@ typedef void (*ProcessUtility_hook_type)(PlannedStmt *planned, const char *query
                                          QueryCompletion *completion);
 
 extern ProcessUtility_hook_type ProcessUtility_hook;
+extern CommandTag CreateCommandTag(Node *statement);
+extern const char *GetCommandTagName(CommandTag tag);
 extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, bool read_only_tree,
                                     ProcessUtilityContext context, ParamListInfo parameters,
                                     QueryEnvironment *environment, DestReceiver *destination,
@@ -901,6 +923,7 @@ extern void *hash_search(HTAB *table, const void *key, HASHACTION action, bool *
 
 ENUM_TYPE(GucContext);
 #define PGC_POSTMASTER 1
+#define PGC_BACKEND 4
 #define PGC_USERSET 6
 
 ENUM_TYPE(GucSource);
@@ -914,12 +937,15 @@ ENUM_TYPE(GucSource);
 
 #define PGC_ENUM 4
 
+#define GUC_REPORT 0x0040
 #define GUC_CUSTOM_PLACEHOLDER 0x0200
 #define GUC_SUPERUSER_ONLY 0x0400
 #define GUC_UNIT_MB 0x04000000
 
 typedef struct guc_stack GucStack;
 typedef struct ArrayType ArrayType;
+typedef bool (*GucBoolCheckHook)(bool *value, void **extra, GucSource source);
+typedef void (*GucBoolAssignHook)(bool value, void *extra);
 typedef bool (*GucIntCheckHook)(int *value, void **extra, GucSource source);
 typedef void (*GucIntAssignHook)(int value, void *extra);
 typedef const char *(*GucShowHook)(void);
@@ -941,6 +967,15 @@ struct config_generic
     void *extra;
     dlist_node nondef_link;
     char skipped_2[40];
+};
+
+struct config_bool
+{
+    struct config_generic gen;
+    bool *variable;
+    bool boot_val;
+    GucBoolCheckHook check_hook;
+    MORE_FIELDS
 };
 
 struct config_enum_entry
@@ -975,6 +1010,9 @@ extern char *ShowGUCOption(struct config_generic *record, bool use_units);
 extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
+extern void DefineCustomBoolVariable(const char *name, const char *description, const char *details, bool *variable,
+                                     bool initial, GucContext context, int flags, GucBoolCheckHook check,
+                                     GucBoolAssignHook assign, GucShowHook show);
 extern void DefineCustomIntVariable(const char *name, const char *description, const char *details, int *variable,
                                     int initial, int least, int most, GucContext context, int flags,
                                     GucIntCheckHook check, GucIntAssignHook assign, GucShowHook show);

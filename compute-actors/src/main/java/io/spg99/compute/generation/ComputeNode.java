@@ -96,6 +96,8 @@ public class ComputeNode implements AutoCloseable {
                         NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
                         NativeLibrary.install(CommitLatency.LIBRARY, libraries).map(Path::toString),
                         NativeLibrary.install("spg99_notable", libraries).map(Path::toString),
+                        // Later hooks run first, so this one refuses a statement before the others act on it.
+                        NativeLibrary.install("spg99_read_only", libraries).map(Path::toString),
                         memory.library().map(Path::toString),
                         statisticsLimit.map(Path::toString),
                         statistics)

@@ -210,4 +210,8 @@ final class TestDatabase {
     Connection connect(WriterAddress writer) throws SQLException {
         return TestClients.connect(writer, platform.gateway(), name, role);
     }
+
+    Connection connect(WriterAddress writer, String options) throws SQLException {
+        return TestClients.connect(writer, platform.gateway(), name, role, options);
+    }
 }

@@ -28,8 +28,16 @@ public final class TestClients {
     /** Connects as the Gateway does: with its certificate, as the tenant's role. */
     public static Connection connect(WriterAddress writer, TlsIdentity identity, String database, String role)
             throws SQLException {
+        return connect(writer, identity, database, role, "");
+    }
+
+    /** @param options the startup parameter of that name */
+    public static Connection connect(
+            WriterAddress writer, TlsIdentity identity, String database, String role, String options)
+            throws SQLException {
         Properties properties = tls(identity);
         properties.setProperty("user", role);
+        properties.setProperty("options", options);
         String name = java.net.URLEncoder.encode(database, java.nio.charset.StandardCharsets.UTF_8);
         return Objects.requireNonNull(new Driver()
                 .connect("jdbc:postgresql://" + writer.host() + ":" + writer.port() + "/" + name, properties));

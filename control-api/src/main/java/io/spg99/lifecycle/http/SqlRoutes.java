@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlEgress;
 import io.spg99.lifecycle.sql.SqlLogin;
 import io.spg99.lifecycle.sql.SqlRequest;
@@ -52,6 +53,9 @@ final class SqlRoutes {
     private static final List<HttpHeader> FOR_ANY_ORIGIN =
             List.of(RawHeader.create("Access-Control-Allow-Origin", "*"));
 
+    /** It is not a field of the body, because an older server ignores unknown fields but refuses unknown parameters. */
+    private static final String ENFORCE_READ_ONLY = "enforce_read_only";
+
     private final ApiServices services;
     private final Catalog catalog;
     private final SqlRunner runner;
@@ -86,6 +90,7 @@ final class SqlRoutes {
                         .raw(),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
                         .needs(Permission.CAN_CREATE_DB)
+                        .query(ENFORCE_READ_ONLY)
                         .body(List.of(
                                 SqlBody.QUERY,
                                 SqlBody.PARAMS,
@@ -196,7 +201,8 @@ final class SqlRoutes {
             return HttpApi.read(http, settings.maxRequestBytes(), materializer).thenCompose(json -> {
                 SqlBody body = new SqlBody(request, json.toArray());
                 SqlLogin as = body.isReadOnly() ? login.with("default_transaction_read_only", "on") : login;
-                SqlRequest asked = new SqlRequest(as, reader.apply(body), egress);
+                SqlRequest asked = new SqlRequest(
+                        request.flag(ENFORCE_READ_ONLY) ? ReadOnlyMode.requestIn(as) : as, reader.apply(body), egress);
                 return idempotency.claim(body, longest).thenApply(first -> asked);
             });
         };

@@ -35,6 +35,7 @@ final class SqlExchange {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
     private boolean loggedIn;
+    private boolean awaitsReadOnlyMode;
     private Optional<BackendMessage.Key> key = Optional.empty();
 
     SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
@@ -45,6 +46,7 @@ final class SqlExchange {
         this.transfer = transfer;
         this.egress = request.egress();
         this.as = egress.announceIn(request.as());
+        this.awaitsReadOnlyMode = ReadOnlyMode.isRequestedIn(as);
         this.login = new ClientLogin(as.password());
         this.run = new SqlRun(
                 request.work(), new SqlAnswer(request.work().form(), settings, slot), () -> stopped.complete(null));
@@ -123,6 +125,9 @@ final class SqlExchange {
     }
 
     private void hear(FrameDecoder.Frame frame, ByteBuf out) throws IOException {
+        if (awaitsReadOnlyMode && frame.type() == Protocol.PARAMETER_STATUS) {
+            awaitsReadOnlyMode = !ReadOnlyMode.isConfirmedBy(frame.body());
+        }
         // What comes before the key is the Gateway's own, and cannot be from a tenant's server.
         if (frame.type() == Protocol.PARAMETER_STATUS && loggedIn && key.isEmpty()) {
             egress.hear(frame.body());
@@ -131,6 +136,8 @@ final class SqlExchange {
         BackendMessage message = BackendMessage.read(frame);
         if (message instanceof BackendMessage.Key told) {
             key = Optional.of(told);
+        } else if (awaitsReadOnlyMode && message instanceof BackendMessage.Ready) {
+            run.hear(ReadOnlyMode.NOT_CONFIRMED, out);
         } else if (loggedIn) {
             if (!transfer.takes(message)) {
                 run.hear(message, out);

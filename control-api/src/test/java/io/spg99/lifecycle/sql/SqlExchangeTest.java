@@ -120,6 +120,16 @@ class SqlExchangeTest {
     }
 
     @Test
+    void givenAServerThatDoesNotConfirmReadOnlyMode_whenItIsReady_thenNoStatementIsSent() throws Exception {
+        SqlLogin login = ReadOnlyMode.requestIn(new SqlLogin("ada", "pencil", "app", Map.of()));
+        SqlExchange talk = new SqlExchange(new SqlRequest(login, single()), SETTINGS, slot);
+        logIn(talk, 100);
+
+        assertEquals("X", types(talk.hear(ready('I'))));
+        assertTrue(outcome(talk).toString().contains("0A000"), outcome(talk).toString());
+    }
+
+    @Test
     void givenAnAnswerInPiecesOfAnySize_whenHeard_thenItIsTheSame() throws Exception {
         for (int pieceBytes : new int[] {1, 2, 7, 10_000}) {
             SqlExchange talk = talk(single());

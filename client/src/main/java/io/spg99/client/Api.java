@@ -45,6 +45,9 @@ final class Api {
     /** Longer than the server's own request timeout. */
     private static final int ANSWER_MILLIS = 90_000;
 
+    /** The server gives a schema diff the time limit of SQL, which is five minutes by default. */
+    private static final int DIFF_MILLIS = 360_000;
+
     private static final int QUEUED_LINES = 1000;
 
     private final Server server;
@@ -171,7 +174,7 @@ final class Api {
         }
         connection.setRequestMethod(method);
         connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(ANSWER_MILLIS);
+        connection.setReadTimeout(path.matches(".*/dbs/[^/]+/diff(\\?.*)?") ? DIFF_MILLIS : ANSWER_MILLIS);
         // The key must not follow to wherever a redirect points.
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "*/*");

@@ -87,6 +87,7 @@ final class DatabaseCommands {
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
                 RestoreCommands.reset(),
+                DiffCommand.command(),
                 IntegrityCommands.verify(),
                 IntegrityCommands.repair(),
                 IntegrityCommands.damage(),

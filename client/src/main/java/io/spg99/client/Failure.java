@@ -5,6 +5,7 @@ final class Failure extends RuntimeException {
 
     static final int FAILED = 1;
     static final int WRONG_CALL = 2;
+    static final int DIFFERENT = 3;
     static final int NOT_ALLOWED = 4;
     static final int WAITED_IN_VAIN = 5;
 
@@ -32,6 +33,11 @@ final class Failure extends RuntimeException {
 
     static Failure wrongCall(String message) {
         return new Failure(WRONG_CALL, message);
+    }
+
+    /** A comparison has succeeded, and has found differences. */
+    static Failure different(String message) {
+        return new Failure(DIFFERENT, message);
     }
 
     static Failure notAllowed(String message) {

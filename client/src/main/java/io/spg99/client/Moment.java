@@ -18,20 +18,28 @@ record Moment(String value) {
 
     /** Reads {@code --at}. A relative time counts from the server's clock, and is fixed by this call. */
     static Moment of(Call call) {
-        return call.value("--at")
+        return of(call, "--at");
+    }
+
+    static Moment of(Call call, String option) {
+        return call.value(option)
                 .map(text -> {
                     Times times = Times.from(call.api().now().truncatedTo(ChronoUnit.MILLIS));
                     if (times.mayBeMeantAsLocal(text)) {
                         call.caller()
-                                .say("A time without a zone is in UTC. --at '%s local' means this machine's zone."
-                                        .formatted(text));
+                                .say("A time without a zone is in UTC. %s '%s local' means this machine's zone."
+                                        .formatted(option, text));
                     }
-                    return parse(text, times);
+                    return parse(option, text, times);
                 })
                 .orElse(NOW);
     }
 
     static Moment parse(String text, Times times) {
+        return parse("--at", text, times);
+    }
+
+    private static Moment parse(String option, String text, Times times) {
         String word = text.strip();
         if (word.equalsIgnoreCase(NOW.value)) {
             return NOW;
@@ -39,14 +47,14 @@ record Moment(String value) {
         if (LSN.matcher(word).matches()) {
             return new Moment(word.toUpperCase(Locale.ROOT));
         }
-        return times.before("--at", text)
+        return times.before(option, text)
                 // Other options read 1405 as seconds. Here it is more likely a mistyped 14:05.
                 .filter(time -> !word.matches("\\d{1,7}"))
                 .map(Instant::toString)
                 .map(Moment::new)
-                .orElseThrow(() -> Failure.wrongCall(
-                        "--at %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, or now"
-                                .formatted(text, Times.RULE)));
+                .orElseThrow(() ->
+                        Failure.wrongCall("%s %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, or now"
+                                .formatted(option, text, Times.RULE)));
     }
 
     /** Returns the time that the server has taken for {@code now}, or else this moment. */

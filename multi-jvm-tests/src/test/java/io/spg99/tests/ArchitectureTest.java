@@ -82,7 +82,10 @@ class ArchitectureTest {
                     "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics",
                     ACTORS_AND_BELOW),
             new MavenModule(
-                    "control-api", "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog", ACTORS_AND_BELOW),
+                    "control-api",
+                    "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog lifecycle.job lifecycle.diff"
+                            + " lifecycle.table",
+                    ACTORS_AND_BELOW),
             new MavenModule(
                     "operations",
                     "cluster.recovery.. cluster.rotation cluster.doctor cluster.health cluster.pki cluster.files"

@@ -3,7 +3,7 @@ package io.spg99.lifecycle.catalog;
 /** The account's plan does not allow more. The message says what to do and goes to the user. */
 public final class CatalogLimit extends RuntimeException {
 
-    CatalogLimit(String message) {
+    public CatalogLimit(String message) {
         super(message);
     }
 }

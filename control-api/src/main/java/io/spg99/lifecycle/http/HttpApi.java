@@ -89,6 +89,7 @@ public final class HttpApi {
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services).routes(),
                         new ImportRoutes(services.catalog()).routes(),
+                        new DiffRoutes(services, sql, config).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),
                         new LogRoutes(services, streams).routes(),
                         new NodeRoutes(

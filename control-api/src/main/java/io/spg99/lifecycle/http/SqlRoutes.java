@@ -161,7 +161,7 @@ final class SqlRoutes {
     }
 
     /** Returns the startup option that names the request's client, so that the Gateway checks its address. */
-    private Map<String, String> clientOption(ApiRequest request) {
+    Map<String, String> clientOption(ApiRequest request) {
         return request.http()
                 .getAttribute(AttributeKeys.remoteAddress)
                 .flatMap(RemoteAddress::getAddress)

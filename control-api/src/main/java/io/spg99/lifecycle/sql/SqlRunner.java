@@ -61,6 +61,10 @@ public final class SqlRunner {
         this.gateway = new GatewayConnector(system, address, ca);
     }
 
+    public ActorSystem<?> system() {
+        return system;
+    }
+
     public SqlSettings settings() {
         return settings;
     }

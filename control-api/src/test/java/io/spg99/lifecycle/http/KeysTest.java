@@ -82,7 +82,7 @@ class KeysTest {
             String request = route.method().value() + " " + path(route, "looked_at");
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
             boolean looks = route.method().value().equals("GET")
-                    && !route.pattern().matches(".*(credentials|rotation|timelines).*");
+                    && !route.pattern().matches(".*(credentials|rotation|timelines|diff|table-restores).*");
             assertEquals(looks ? 200 : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

@@ -1,0 +1,199 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.typesafe.config.Config;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.diff.PgDump;
+import io.spg99.lifecycle.diff.SchemaDiff;
+import io.spg99.lifecycle.diff.SchemaDump;
+import io.spg99.lifecycle.http.DatabaseRoutes.Found;
+import io.spg99.lifecycle.job.GatewayTunnel;
+import io.spg99.lifecycle.job.JobFailure;
+import io.spg99.lifecycle.job.Jobs;
+import io.spg99.lifecycle.job.OwnerSession;
+import io.spg99.lifecycle.job.TemporaryBranches;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Source;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Compares the schema of a database with that of another database or moment. */
+final class DiffRoutes {
+
+    private static final String AT = "at";
+    private static final String AGAINST = "against";
+    private static final String AGAINST_AT = "against_at";
+
+    /** @param parameter the query parameter that has the moment */
+    private record Side(DatabaseRow database, Moment moment, String parameter) {
+
+        String name() {
+            return database.spec().name();
+        }
+
+        boolean isNow() {
+            return moment.equals(Moment.NOW);
+        }
+
+        String at(ApiRequest request) {
+            return isNow()
+                    ? "now"
+                    : moment.time()
+                            .map(Instant::toString)
+                            .orElseGet(
+                                    () -> request.query(parameter).orElseThrow().strip());
+        }
+
+        String label(ApiRequest request) {
+            return isNow() ? name() : name() + " at " + at(request);
+        }
+    }
+
+    record Answer(
+            String database,
+            String at,
+            String against,
+            @JsonProperty(AGAINST_AT) String againstAt,
+            boolean identical,
+            List<SchemaDiff.Change> changes,
+            String diff,
+            boolean truncated) {}
+
+    private final Catalog catalog;
+    private final Sources sources;
+    private final SqlRoutes sql;
+    private final JobServices jobs;
+    private final String postgresHome;
+
+    DiffRoutes(ApiServices services, SqlRoutes sql, Config config) {
+        this.catalog = services.catalog();
+        this.sources = new Sources(services);
+        this.sql = sql;
+        this.jobs = new JobServices(services, sql, "spg99_diff");
+        this.postgresHome = config.getString("spg99.compute.postgres.home");
+    }
+
+    List<Route> routes() {
+        return List.of(Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/dbs/{database}/diff", this::diff)
+                .needs(Permission.CAN_CREATE_DB)
+                .query(AGAINST, AT, AGAINST_AT)
+                .raw());
+    }
+
+    private CompletionStage<HttpResponse> diff(ApiRequest request) {
+        request.http().discardEntityBytes(sql.runner().system());
+        sql.extendTimeout(request.http());
+        Moment at = moment(request, AT);
+        Moment againstAt = moment(request, AGAINST_AT);
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> against(request, found).thenCompose(other -> {
+                    Side own = new Side(found.row(), at, AT);
+                    Side against = new Side(other, againstAt, AGAINST_AT);
+                    // With one database and one moment, the user asks what has changed since that moment.
+                    boolean since = other.spec().databaseId().equals(found.id())
+                            && request.query(AGAINST_AT).isEmpty();
+                    return compare(request, found.tenant(), since ? own : against, since ? against : own);
+                }));
+    }
+
+    private static Moment moment(ApiRequest request, String parameter) {
+        return Moments.parse(request.query(parameter).orElse("now"), Instant.now())
+                .orElseThrow(() -> badParameter(parameter, Moments.RULE));
+    }
+
+    private static ApiError badParameter(String name, String rule) {
+        return ApiError.badField(name, "query parameter \"" + name + "\" " + rule);
+    }
+
+    private CompletionStage<DatabaseRow> against(ApiRequest request, Found found) {
+        Optional<String> named = request.query(AGAINST);
+        if (named.isPresent()) {
+            String name = withoutTenant(found.tenant(), named.get());
+            return catalog.databases()
+                    .find(found.tenant().id(), name)
+                    .thenApply(row -> row.orElseThrow(
+                            () -> ApiError.notFound("this tenant has no database \"" + name + "\" to compare with")));
+        }
+        Optional<String> parent = DatabaseRoutes.view(found.row()).history().parentId();
+        if (parent.isPresent()) {
+            return catalog.databases()
+                    .find(found.tenant().id(), parent.get())
+                    .thenApply(row -> row.filter(
+                                    same -> same.spec().databaseId().equals(parent.get()))
+                            .orElseThrow(() -> badParameter(AGAINST, "is needed, because the parent was deleted")));
+        }
+        if (request.query().isEmpty()) {
+            throw badParameter(AGAINST, "or query parameter \"at\" is needed, because this database has no parent");
+        }
+        return CompletableFuture.completedStage(found.row());
+    }
+
+    private static String withoutTenant(Tenant tenant, String text) {
+        String name = text.startsWith(tenant.name() + "/")
+                ? text.substring(tenant.name().length() + 1)
+                : text;
+        return FromField.reference(name)
+                .filter(valid -> !valid.contains("/"))
+                .orElseThrow(() -> badParameter(AGAINST, FromField.REFERENCE_RULE + " of the same tenant"));
+    }
+
+    private CompletionStage<HttpResponse> compare(ApiRequest request, Tenant tenant, Side before, Side after) {
+        CompletableFuture<SchemaDiff> job = jobs.start(request, tenant, tunnel -> {
+            PgDump program = PgDump.find(postgresHome);
+            return SchemaDiff.between(read(program, tunnel, before), read(program, tunnel, after));
+        });
+        ClientGone.of(request.http()).thenRun(() -> job.completeExceptionally(new JobFailure("the client has gone")));
+        return job.orTimeout(sql.runner().settings().timeLimit().toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    throw failure instanceof TimeoutException
+                            ? ApiError.timeout("the schemas were not read within the time limit: try again")
+                            : JobServices.error(request, failure);
+                })
+                .thenApply(diff -> Responses.json(StatusCodes.OK, answer(request, before, after, diff)));
+    }
+
+    /** A branch also serves for the present if the database has a table that pg_dump cannot lock. */
+    private SchemaDump read(PgDump program, GatewayTunnel tunnel, Side side)
+            throws IOException, InterruptedException, SQLException {
+        Optional<SchemaDump> live = side.isNow() ? program.read(tunnel, side.name()) : Optional.empty();
+        if (live.isPresent()) {
+            return live.get();
+        }
+        Source source = Jobs.await(sources.locate(side.database(), side.moment(), side.parameter()));
+        try (TemporaryBranches.Branch branch = jobs.branches().plan(side.database(), source, "diff")) {
+            branch.create();
+            try (OwnerSession session = OwnerSession.open(tunnel, branch.name())) {
+                session.takeAllRights();
+            }
+            return program.read(tunnel, branch.name())
+                    .orElseThrow(() -> new JobFailure("pg_dump cannot lock all tables of \"" + side.name()
+                            + "\": try again, with a larger size if it has thousands of tables"));
+        }
+    }
+
+    private static Answer answer(ApiRequest request, Side before, Side after, SchemaDiff diff) {
+        boolean identical = diff.changes().isEmpty();
+        return new Answer(
+                after.name(),
+                after.at(request),
+                before.name(),
+                before.at(request),
+                identical,
+                diff.changes(),
+                identical ? "" : "--- " + before.label(request) + "\n+++ " + after.label(request) + "\n" + diff.text(),
+                diff.truncated());
+    }
+}

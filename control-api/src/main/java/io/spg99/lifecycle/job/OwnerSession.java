@@ -1,0 +1,112 @@
+package io.spg99.lifecycle.job;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.postgresql.PGConnection;
+import org.postgresql.copy.CopyIn;
+import org.postgresql.ds.PGSimpleDataSource;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
+
+/** A job's connection to one database. */
+public final class OwnerSession implements AutoCloseable {
+
+    /** Each new role can be the administrator of further ones. A table's owner can have revoked its own rights. */
+    private static final String TAKE_ALL_RIGHTS = """
+            DO $$
+            DECLARE other name; done name[] := '{}';
+            BEGIN
+              LOOP
+                SELECT rolname INTO other FROM pg_roles
+                WHERE (rolname !~ '^pg_' OR rolname = 'pg_read_all_data') AND rolname <> ALL (done)
+                  AND pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') AND NOT pg_has_role(oid, 'USAGE');
+                EXIT WHEN NOT FOUND;
+                EXECUTE format('GRANT %I TO CURRENT_USER WITH INHERIT TRUE', other);
+                done := done || other;
+              END LOOP;
+            END $$""";
+
+    public interface Row<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    private final Connection connection;
+
+    private OwnerSession(Connection connection) {
+        this.connection = connection;
+    }
+
+    /** The session finds only built-in objects without their schema, and fires no ordinary event triggers. */
+    public static OwnerSession open(GatewayTunnel tunnel, String database) throws SQLException {
+        PGSimpleDataSource source = new PGSimpleDataSource();
+        source.setServerNames(new String[] {GatewayTunnel.HOST});
+        source.setPortNumbers(new int[] {tunnel.port()});
+        source.setDatabaseName(database);
+        source.setSslMode("disable");
+        source.setMaxResultBuffer("16M");
+        OwnerSession session = new OwnerSession(source.getConnection(tunnel.user(), tunnel.password()));
+        try {
+            session.execute("SET search_path = pg_catalog; SET session_replication_role = replica");
+            return session;
+        } catch (SQLException e) {
+            session.close();
+            throw e;
+        }
+    }
+
+    /** Lets the owner read every table. This changes role memberships, so it is only for a temporary branch. */
+    public void takeAllRights() throws SQLException {
+        execute(TAKE_ALL_RIGHTS);
+    }
+
+    public void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.setEscapeProcessing(false);
+            statement.execute(sql);
+        }
+    }
+
+    public <T> List<T> list(String sql, Row<T> reader, Object... parameters) throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+                select.setObject(i + 1, parameters[i]);
+            }
+            List<T> found = new ArrayList<>();
+            ResultSet rows = select.executeQuery();
+            while (rows.next()) {
+                found.add(reader.read(rows));
+            }
+            return found;
+        }
+    }
+
+    /** Returns the first column of every row. */
+    public List<String> texts(String sql, Object... parameters) throws SQLException {
+        return list(sql, row -> row.getString(1), parameters);
+    }
+
+    public boolean hasRows(String sql, Object... parameters) throws SQLException {
+        return !list(sql, row -> true, parameters).isEmpty();
+    }
+
+    public CopyIn copyIn(String sql) throws SQLException {
+        return connection.unwrap(PGConnection.class).getCopyAPI().copyIn(sql);
+    }
+
+    /** Returns the server's message without its detail and context, which can show rows. */
+    public static String reason(SQLException failure) {
+        ServerErrorMessage sent = failure instanceof PSQLException known ? known.getServerErrorMessage() : null;
+        return String.valueOf(sent == null ? failure.getMessage() : sent.getMessage());
+    }
+
+    /** Rolls back an open transaction. */
+    @Override
+    public void close() throws SQLException {
+        connection.close();
+    }
+}

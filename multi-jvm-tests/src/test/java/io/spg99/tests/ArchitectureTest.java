@@ -150,6 +150,7 @@ class ArchitectureTest {
             "usage",
             "timeline",
             "scaling",
+            "replica",
             "status",
             "writer",
             "provisioning",

@@ -6,6 +6,8 @@ import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.replica.ReplicaHost;
+import io.spg99.compute.replica.ReplicaPlacement;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -19,6 +21,8 @@ import io.spg99.lifecycle.database.DatabaseWarmUp;
 import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
+import io.spg99.lifecycle.database.ReplicaMetrics;
+import io.spg99.lifecycle.database.ReplicaServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
@@ -115,7 +119,8 @@ final class ComputeRole {
                                 catalog.databases(),
                                 new ColdStarts(node.resources().meters()),
                                 usage)
-                        .with(history(systemTimeline.recovery())),
+                        .with(history(systemTimeline.recovery()))
+                        .with(startReplicaServices()),
                 moves.states());
         moves.start(node, databases);
         // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.
@@ -132,6 +137,17 @@ final class ComputeRole {
     /** Completes when databases can move to this node, unless it is drained. */
     CompletableFuture<Void> open() {
         return open;
+    }
+
+    private ReplicaServices startReplicaServices() {
+        ReplicaPlacement placement = new ReplicaPlacement(
+                node.system().address(),
+                moves.states(),
+                writer -> moves.placement().addressOf(writer.databaseId(), writer.generation()));
+        node.spawn(ReplicaHost.create(storage.compute().orElseThrow()), "replica-host");
+        node.spawn(placement.follow(), "replica-placement");
+        return ReplicaServices.from(
+                node.config(), placement, new ReplicaMetrics(node.resources().meters()));
     }
 
     private HistoryServices history(int recovery) {

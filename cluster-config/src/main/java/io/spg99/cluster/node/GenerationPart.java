@@ -9,6 +9,7 @@ import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.replica.ReplicaHost;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
@@ -101,6 +102,7 @@ final class GenerationPart implements PartNode.Part {
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
             compute.allowSources(SubscriptionSources.policy(context.getSystem()));
+            context.spawn(ReplicaHost.create(compute), "replica-host");
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
         });
     }

@@ -6,12 +6,14 @@ import io.spg99.compute.generation.WalProvider;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
+import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a running writer's WAL into a candidate's pg_wal as the Safekeepers serve it: up to the quorum position, hence nothing
+ * Writes a running writer's WAL into a standby's pg_wal as the Safekeepers serve it: up to the quorum position, hence nothing
  * that a later generation's history could lack. A thread of its own, for it waits for most of its life.
  */
 final class WalFollow implements WalProvider.Following {
@@ -43,6 +45,7 @@ final class WalFollow implements WalProvider.Following {
     private final Thread thread;
 
     private volatile Lsn received;
+    private volatile List<WalSource> sources;
     private volatile Optional<String> failure = Optional.empty();
     private volatile @Nullable WalFetch current;
 
@@ -52,6 +55,7 @@ final class WalFollow implements WalProvider.Following {
         this.pgWal = pgWal;
         this.identity = identity;
         this.received = recovery.end();
+        this.sources = recovery.sources();
         this.thread =
                 Thread.ofPlatform().name("follow-" + spec.generation()).daemon().unstarted(this::run);
     }
@@ -70,6 +74,17 @@ final class WalFollow implements WalProvider.Following {
     @Override
     public Optional<String> failure() {
         return failure;
+    }
+
+    @Override
+    public void expect(Lsn end, List<WalSource> serving) {
+        if (!serving.isEmpty()) {
+            sources = serving;
+        }
+        WalFetch fetch = current;
+        if (fetch != null) {
+            fetch.expect(end);
+        }
     }
 
     @Override
@@ -117,7 +132,7 @@ final class WalFollow implements WalProvider.Following {
             return;
         }
         try {
-            fetch.fetch(recovery.sources(), recovery.history(), received, NEVER, (at, bytes) -> take(files, at, bytes));
+            fetch.fetch(sources, recovery.history(), received, NEVER, (at, bytes) -> take(files, at, bytes));
         } catch (ReplicationException e) {
             LOG.debug("timeline={} nothing more now: {}", spec.base().timeline(), e.getMessage());
         }

@@ -8,7 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking work on another thread that can be interrupted. Its future completes only when the work has really ended. */
-final class BlockingStep<T> implements Runnable {
+public final class BlockingStep<T> implements Runnable {
 
     private final Callable<T> work;
     private final CompletableFuture<T> done = new CompletableFuture<>();
@@ -19,7 +19,7 @@ final class BlockingStep<T> implements Runnable {
         this.work = work;
     }
 
-    static <T> BlockingStep<T> start(Executor executor, Callable<T> work) {
+    public static <T> BlockingStep<T> start(Executor executor, Callable<T> work) {
         BlockingStep<T> step = new BlockingStep<>(work);
         try {
             executor.execute(step);
@@ -29,11 +29,11 @@ final class BlockingStep<T> implements Runnable {
         return step;
     }
 
-    CompletableFuture<T> done() {
+    public CompletableFuture<T> done() {
         return done;
     }
 
-    synchronized void cancel() {
+    public synchronized void cancel() {
         cancelled = true;
         if (thread != null) {
             thread.interrupt();

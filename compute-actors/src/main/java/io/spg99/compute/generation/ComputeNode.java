@@ -187,7 +187,7 @@ public class ComputeNode implements AutoCloseable {
         return FreePort.on(InetAddress.getByName(settings.listenHost()), settings.ports());
     }
 
-    Executor blocking() {
+    public Executor blocking() {
         return blocking;
     }
 

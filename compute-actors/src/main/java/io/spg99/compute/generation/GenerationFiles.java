@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.Estate;
+import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
@@ -12,6 +13,7 @@ import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -35,6 +37,18 @@ final class GenerationFiles {
         this.wal = wal;
         this.user = user;
         this.blocking = blocking;
+    }
+
+    /** Finds and holds the snapshot from which a replica starts. Blocks. */
+    ReplicaSnapshot chooseForReplica(GenerationSpec spec, InstantSource clock) throws IOException {
+        return images.chooseForReplica(
+                spec.image(), spec.base(), spec.generation(), spec.profile().cacheLimitBytes(), clock);
+    }
+
+    /** Switches a replica to a newer snapshot, if it has replayed one, and writes its status file. Blocks. */
+    void advanceReplica(GenerationSpec spec, ReplicaSnapshot snapshot, Lsn published, Lsn replayed) throws IOException {
+        snapshot.advance(run.pgdata(spec), published, replayed);
+        writeStatus(spec, snapshot.end());
     }
 
     /** Writes all files but the WAL. Blocks. */

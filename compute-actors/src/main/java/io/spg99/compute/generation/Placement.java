@@ -125,9 +125,12 @@ public final class Placement
 
     @Override
     public Optional<String> nodeOf(String databaseId, int generation) {
-        return running.getOrDefault(new Run(databaseId, generation), Place.HERE)
-                .elsewhere()
-                .flatMap(peers::name);
+        return addressOf(databaseId, generation).flatMap(peers::name);
+    }
+
+    /** Returns the address of the node that runs a generation, if that is another node. */
+    public Optional<Address> addressOf(String databaseId, int generation) {
+        return running.getOrDefault(new Run(databaseId, generation), Place.HERE).elsewhere();
     }
 
     /**

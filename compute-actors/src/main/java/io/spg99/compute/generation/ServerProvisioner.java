@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 
 /**
@@ -67,15 +68,21 @@ final class ServerProvisioner implements AutoCloseable {
 
     /** Creates the directory, with the control file of the timeline's newest snapshot. Blocks. */
     Directory provision(GenerationSpec spec, Ports ports) throws IOException {
-        PostgresBinaries programs = launcher.programs(spec.image());
-        Prefetch<StartFiles.Chosen> choice = Prefetch.start(
-                blocking,
+        return provision(
+                spec,
+                ports,
                 () -> images.choose(
                         spec.image(),
                         spec.base(),
                         spec.generation(),
                         spec.previous(),
                         spec.profile().cacheLimitBytes()));
+    }
+
+    /** Creates the directory, with the control file of the snapshot that {@code choose} returns. Blocks. */
+    Directory provision(GenerationSpec spec, Ports ports, Callable<StartFiles.Chosen> choose) throws IOException {
+        PostgresBinaries programs = launcher.programs(spec.image());
+        Prefetch<StartFiles.Chosen> choice = Prefetch.start(blocking, choose);
         Path pgdata = run.pgdata(spec);
         cleanup.track(pgdata);
         FileTree.makeOpen(run.database(spec));

@@ -15,10 +15,11 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Starts a candidate's server as a standby, feeds it the writer's WAL, and promotes it at the handoff. */
+/** Starts the standby of a candidate or a replica, feeds it the writer's WAL, and promotes a candidate's. */
 final class StandbyLauncher {
 
-    private static final String READABLE = "database system is ready to accept read-only connections";
+    /** The startup process logs this at every check that finds no WAL. */
+    private static final String WAITING = "LOG:  waiting for WAL to become available";
 
     /** PostgreSQL's startup process logs one of these, once for each position, when no valid record follows. */
     private static final Pattern END_OF_WAL = Pattern.compile(
@@ -71,7 +72,18 @@ final class StandbyLauncher {
     PostgresProcess launch(
             GenerationSpec spec, Recovery recovery, int port, Consumer<Lsn> replayed, Consumer<WriterAddress> readable)
             throws IOException {
+        WriterAddress address = launcher.address(spec, port);
+        PostgresProcess server = launch(spec, recovery, port, Map.of(), replayed);
+        server.readable().thenRun(() -> readable.accept(address));
+        return server;
+    }
+
+    /** @param more further configuration parameters */
+    PostgresProcess launch(
+            GenerationSpec spec, Recovery recovery, int port, Map<String, String> more, Consumer<Lsn> replayed)
+            throws IOException {
         Map<String, String> parameters = launcher.parameters(spec, recovery, port);
+        parameters.putAll(more);
         parameters.put("wal_retrieve_retry_interval", WAL_POLL.toMillis() + "ms");
         if (spec.failures() == 0) {
             // Gateways connect to a hot standby ahead of the handoff, so that clients need not wait for that.
@@ -79,13 +91,11 @@ final class StandbyLauncher {
             parameters.put("hot_standby", "on");
             parameters.put("max_connections", Integer.toString(settings.mostConnections()));
         }
-        WriterAddress address = launcher.address(spec, port);
         Consumer<String> log = logs.sink(spec);
         PostgresProcess server = launcher.launchUnheld(spec, parameters, line -> {
-            if (line.endsWith(READABLE)) {
-                readable.accept(address);
+            if (!line.contains(WAITING)) {
+                endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
             }
-            endOfWal(line).ifPresentOrElse(replayed, () -> log.accept(line));
         });
         launcher.applyLimits(spec, server);
         return server;

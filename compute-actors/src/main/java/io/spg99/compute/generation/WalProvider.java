@@ -1,8 +1,10 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Port: brings the WAL a generation starts from, and that of a running writer. */
@@ -24,6 +26,9 @@ public interface WalProvider {
 
         /** Why nothing comes in any more, and never will: it cannot be written. Empty as long as it can. */
         Optional<String> failure();
+
+        /** Says how far the quorum has the WAL now, and which Safekeepers serve it. Does not block. */
+        default void expect(Lsn end, List<WalSource> sources) {}
 
         /** Ends it; nothing is written any more when this returns. Blocks for some milliseconds. May be called again. */
         Lsn stop();

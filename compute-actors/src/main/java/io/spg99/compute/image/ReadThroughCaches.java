@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -128,6 +129,9 @@ public final class ReadThroughCaches implements AutoCloseable {
 
         /** What the last generation read; set before {@link #atStart} is. */
         volatile List<BlockRange> inherited = List.of();
+
+        /** False for a replica, which must not touch the pins and the prewarm list of the generation that it follows. */
+        volatile boolean ofGeneration;
 
         /** How often it was remembered what is hot. */
         final AtomicInteger remembered = new AtomicInteger();
@@ -241,6 +245,12 @@ public final class ReadThroughCaches implements AutoCloseable {
         caches.put(pgdata, cache);
         laid.tell(agent);
         reads.execute(() -> inherit(cache, start.prewarmList()));
+    }
+
+    /** Makes a started cache that of a generation: it pins its snapshot, and leaves a prewarm list when it ends. */
+    void assignToGeneration(Path pgdata) {
+        Cache cache = Objects.requireNonNull(caches.get(pgdata));
+        cache.ofGeneration = true;
         threads.schedule(() -> hold(pgdata, cache), AFTER_START.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -353,11 +363,7 @@ public final class ReadThroughCaches implements AutoCloseable {
             if (caches.get(pgdata) != cache) {
                 return;
             }
-            boolean moved =
-                    cache.agent.moveTo(timed(new SnapshotBlocks(reader, cache.reads)), next.end(), reader::blocks);
-            if (moved) {
-                cache.snapshot = reader;
-            }
+            boolean moved = switchSource(cache, reader);
             cache.awaited = null;
             // Requests that are under way to the old one are made again if its objects are deleted before they end.
             cache.store.release(cache.generation, moved ? known : next);
@@ -368,6 +374,23 @@ public final class ReadThroughCaches implements AutoCloseable {
                     next.end(),
                     moved);
         }
+    }
+
+    /** Lets a replica read a newer snapshot. Returns false if the cache still needs the one that it has. */
+    boolean switchTo(Path pgdata, Manifest next) throws IOException {
+        Cache cache = caches.get(pgdata);
+        return cache != null && switchSource(cache, cache.snapshot.at(next));
+    }
+
+    private boolean switchSource(Cache cache, SnapshotReader reader) {
+        boolean moved = cache.agent.moveTo(
+                timed(new SnapshotBlocks(reader, cache.reads)),
+                reader.manifest().end(),
+                reader::blocks);
+        if (moved) {
+            cache.snapshot = reader;
+        }
+        return moved;
     }
 
     /** All WAL is there that a server over the directory is going to replay, from {@code redo} on: what that reads is fetched. */
@@ -478,7 +501,9 @@ public final class ReadThroughCaches implements AutoCloseable {
             Cache cache = ended.get();
             HotBlocks.Remembered remembered = used(cache);
             cache.agent.close();
-            threads.execute(() -> leave(cache, remembered));
+            if (cache.ofGeneration) {
+                threads.execute(() -> leave(cache, remembered));
+            }
         }
         Optional<Path> shared = shared(directory);
         if (shared.isPresent()) {

@@ -16,6 +16,7 @@ import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -77,7 +78,21 @@ public final class SnapshotFiles implements StartFiles {
     public Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit)
             throws IOException {
         PageSource.Start start = pages.start(base.timeline(), previous, indexes);
-        SnapshotStore store = start.store();
+        return chosen(start, manifest(start, image, base), base, generation, cacheLimit, false);
+    }
+
+    @Override
+    public ReplicaSnapshot chooseForReplica(
+            String image, TimelineBase base, int generation, long cacheLimit, InstantSource clock) throws IOException {
+        PageSource.Start start = pages.start(base.timeline(), generation, indexes);
+        Manifest manifest = manifest(start, image, base);
+        // The start's own store has a copy of the manifest, so it cannot tell whether that still exists.
+        SnapshotStore store = new SnapshotStore(pages.objects(base.timeline()), base.timeline(), indexes);
+        return new ReplicaSnapshot(
+                chosen(start, manifest, base, generation, cacheLimit, true), store, manifest, caches, clock);
+    }
+
+    private Manifest manifest(PageSource.Start start, String image, TimelineBase base) throws IOException {
         Optional<Manifest> newest = start.snapshot();
         if (newest.isPresent() && !isOf(newest.get(), image, base)) {
             throw new IOException("snapshot is not one of this timeline: timeline=" + base.timeline() + " snapshot="
@@ -89,7 +104,21 @@ public final class SnapshotFiles implements StartFiles {
         }
         DataDirectory.Content content = content(image, files);
         // A timeline without one begins with its image, which is a snapshot that needs no layer.
-        Manifest manifest = newest.orElseGet(() -> content.imageManifest(image, base));
+        return newest.orElseGet(() -> content.imageManifest(image, base));
+    }
+
+    private Chosen chosen(
+            PageSource.Start start,
+            Manifest manifest,
+            TimelineBase base,
+            int generation,
+            long cacheLimit,
+            boolean replica)
+            throws IOException {
+        String image = manifest.image();
+        Path files = images.files(image);
+        DataDirectory.Content content = content(image, files);
+        SnapshotStore store = start.store();
         SnapshotReader reader = new SnapshotReader(store, manifest, files);
         return new Chosen() {
             @Override
@@ -100,7 +129,7 @@ public final class SnapshotFiles implements StartFiles {
             @Override
             public void begin(Path pgdata) throws IOException {
                 images.materialize(image, base, pgdata);
-                if (newest.isPresent()) {
+                if (start.snapshot().isPresent()) {
                     new DataDirectory(pgdata).writeControl(reader, user);
                 }
             }
@@ -110,6 +139,9 @@ public final class SnapshotFiles implements StartFiles {
                 if (caches.isPresent()) {
                     DataDirectory.Content held = ThinImage.heldBy(pgdata, content);
                     caches.get().start(start, pages.isRemote(), reader, generation, cacheLimit, held, pgdata);
+                    if (!replica) {
+                        caches.get().assignToGeneration(pgdata);
+                    }
                 } else {
                     // Of all files, which may take longer than what was replaced is kept.
                     store.hold(generation, manifest);

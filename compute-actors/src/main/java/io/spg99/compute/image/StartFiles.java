@@ -9,6 +9,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 
@@ -42,6 +43,12 @@ public interface StartFiles {
     default Chosen choose(String image, TimelineBase base, int generation, int previous, long cacheLimit)
             throws IOException {
         return choose(image, base, generation, cacheLimit);
+    }
+
+    /** Finds and holds the newest snapshot for a replica of the running {@code generation}. Blocks. */
+    default ReplicaSnapshot chooseForReplica(
+            String image, TimelineBase base, int generation, long cacheLimit, InstantSource clock) throws IOException {
+        throw new IOException("a replica needs snapshots, and this node has none");
     }
 
     /** What a directory that was {@linkplain #layOut laid out} and is not used yet is to hold. */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.replica.Replica;
+import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** Everything that a Database actor and a generation on another node say to each other comes back the same from CBOR. */
-class GenerationMessagesTest {
+public class GenerationMessagesTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Lsn END = Lsn.parse("FFFFFFFF/FFFFFFF8");
@@ -46,7 +48,7 @@ class GenerationMessagesTest {
                     new WalSource(SafekeeperId.ALL.getLast(), "10.0.0.2", 6501, "/run/spg99/wal")));
 
     /** Also what {@link PlacementTest} and {@link RemoteGenerationTest} begin. */
-    static GenerationSpec spec(String databaseId, int generation, OptionalInt writer, int failures) {
+    public static GenerationSpec spec(String databaseId, int generation, OptionalInt writer, int failures) {
         return new GenerationSpec(
                 databaseId,
                 "app",
@@ -101,6 +103,21 @@ class GenerationMessagesTest {
                 GenerationCommand.EndMaintenance.INSTANCE,
                 GenerationCommand.Stop.INSTANCE,
                 GenerationCommand.Kill.INSTANCE);
+    }
+
+    @Test
+    void givenTheMessagesOfReplicas_whenSerialized_thenTheyComeBackTheSame() {
+        checkAll(
+                ReplicaEvent.class,
+                new ReplicaEvent.Begun(
+                        "r1", KIT.<Replica.Command>createTestProbe().getRef()),
+                new ReplicaEvent.Replayed("r1", new WriterAddress("10.0.0.1", 5432, "/run/spg99"), END, Lsn.ZERO),
+                new ReplicaEvent.Logged("r1", List.of(new LogLine(Instant.EPOCH, "ERROR", "25006", 7, "refused"))),
+                new ReplicaEvent.Failed("r1", "the disk is full"));
+        for (ComputeMessage command : List.of(
+                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO), Replica.Retire.INSTANCE, Replica.Stop.INSTANCE)) {
+            assertEquals(command, copy(command));
+        }
     }
 
     @Test

@@ -31,6 +31,8 @@ import io.spg99.lifecycle.database.InternalMessage.Projected;
 import io.spg99.lifecycle.database.InternalMessage.Queue;
 import io.spg99.lifecycle.database.InternalMessage.QuorumTerminated;
 import io.spg99.lifecycle.database.InternalMessage.Recovered;
+import io.spg99.lifecycle.database.InternalMessage.ReplicaStatus;
+import io.spg99.lifecycle.database.InternalMessage.ReplicasTerminated;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.children.ChildSpawner;
 import io.spg99.lifecycle.database.children.Computes;
@@ -54,6 +56,7 @@ import io.spg99.lifecycle.database.history.TimelineSwitch;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Removal;
+import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.routing.ComputeEventHandler;
 import io.spg99.lifecycle.database.routing.StorageEventHandler;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
@@ -260,6 +263,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private StatementMonitor statements;
     private Handoff handoff;
     private Moving moving;
+    private ReplicasChild replicas;
     private Autoscaling autoscaling;
     private DatabaseStatus status;
     private CatalogProjection projection;
@@ -356,6 +360,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         handoff = new Handoff(actor, computes, pools, quorum, moveRequest);
         moving = new Moving(actor, moveRequest, computes, handoff, demand, storage);
         autoscaling = new Autoscaling(actor, computes, storage, handoff, meter);
+        replicas = new ReplicasChild(actor, spawner, computes, quorum, demand, storage);
         status = new DatabaseStatus(
                 actor,
                 requests,
@@ -364,6 +369,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 demand,
                 storage,
                 autoscaling,
+                replicas,
                 () -> lastSequenceNumber(actor.context()));
         projection = new CatalogProjection(actor, demand, storage, status, stateChanges);
         boot = new Boot(actor, requests, computes, pools, quorum, demand, storage, handoff, meter);
@@ -571,6 +577,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case HandoffElapsed elapsed -> ignoreStale(command);
             case GenerationTerminated dead -> ignoreStale(command);
             case PoolsTerminated dead -> ignoreStale(command);
+            case ReplicasTerminated dead -> ignoreStale(command);
+            case ReplicaStatus reported -> ignoreStale(command);
             case QuorumTerminated dead -> ignoreStale(command);
             case Answered<?> answered -> ignoreStale(command);
             case Projected projected -> ignoreStale(command);
@@ -592,7 +600,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case ShowHistory show -> runNow(() -> questions.onShow(database, show));
             case Restore restore -> perform(database, restoration.onRestore(database, restore));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
-            case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
+            case FromReaders readers -> runNow(() -> replicas.onDemand(database, readers.demand()));
             case Move move -> runNow(() -> moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
@@ -609,6 +617,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationTerminated dead ->
                 perform(database, computeEvents.onTerminated(database, dead.generation()));
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
+            case ReplicasTerminated dead -> runNow(() -> replicas.onTerminated(dead.dead()));
+            case ReplicaStatus reported ->
+                runNow(() -> replicas.onStatus(reported, () -> projection.project(database)));
             case QuorumTerminated dead -> perform(database, storageEvents.onQuorumTerminated(database, dead.dead()));
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
@@ -803,6 +814,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         if (step.events().isEmpty()) {
             step.then().accept(database);
             lag.update(database, storage);
+            replicas.update(database);
             return Effect().none();
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
@@ -814,6 +826,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         List<DatabaseEvent> all = List.of(events);
         return Effect().persist(all).thenRun((DatabaseState after) -> {
             actor.log().name(after);
+            replicas.onPersisted(after, all);
             projection.onPersisted(before, after, all, reason);
             lag.update(after, storage);
             historyEvents.proceedLater();

@@ -30,6 +30,7 @@ import org.apache.pekko.actor.typed.Behavior;
  * @param enforced   whether cgroups enforce the CPU and memory of a profile
  * @param workerId   name of this node, as users see it
  * @param relocation finds generations on other nodes
+ * @param replicas   empty if the databases can have no read replicas
  */
 public record DatabaseServices(
         Function<TimelineBase, Behavior<QuorumCommand>> quorum,
@@ -49,7 +50,50 @@ public record DatabaseServices(
         AutoscalerSettings autoscaler,
         Clock clock,
         HistoryServices historyServices,
-        Relocation relocation) {
+        Relocation relocation,
+        Optional<ReplicaServices> replicas) {
+
+    /** A released constructor, from before read replicas. */
+    public DatabaseServices(
+            Function<TimelineBase, Behavior<QuorumCommand>> quorum,
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
+            Function<ActorRef<PoolsEvent>, Behavior<PoolsCommand>> pools,
+            TimelineStore timelines,
+            PageserverDirectory pageservers,
+            DatabaseCatalog catalog,
+            ColdStarts coldStarts,
+            HandoffMetrics handoffs,
+            Meter meter,
+            Function<Profile, io.spg99.compute.generation.Profile> profiles,
+            boolean enforced,
+            String workerId,
+            DatabaseTimings timings,
+            HandoffTimings handoffTimings,
+            AutoscalerSettings autoscaler,
+            Clock clock,
+            HistoryServices history,
+            Relocation relocation) {
+        this(
+                quorum,
+                generation,
+                pools,
+                timelines,
+                pageservers,
+                catalog,
+                coldStarts,
+                handoffs,
+                meter,
+                profiles,
+                enforced,
+                workerId,
+                timings,
+                handoffTimings,
+                autoscaler,
+                clock,
+                history,
+                relocation,
+                Optional.empty());
+    }
 
     /** A released constructor. Its actors can neither archive nor restore: see {@link HistoryServices#none}. */
     public DatabaseServices(
@@ -156,10 +200,19 @@ public record DatabaseServices(
                 autoscaler,
                 clock,
                 historyServices,
-                relocation);
+                relocation,
+                replicas);
     }
 
     public DatabaseServices with(HistoryServices otherHistory) {
+        return with(otherHistory, replicas);
+    }
+
+    public DatabaseServices with(ReplicaServices otherReplicas) {
+        return with(historyServices, Optional.of(otherReplicas));
+    }
+
+    private DatabaseServices with(HistoryServices otherHistory, Optional<ReplicaServices> otherReplicas) {
         return new DatabaseServices(
                 quorum,
                 generation,
@@ -178,7 +231,8 @@ public record DatabaseServices(
                 autoscaler,
                 clock,
                 otherHistory,
-                relocation);
+                relocation,
+                otherReplicas);
     }
 
     /** Returns how often the platform was recovered from its bucket. */

@@ -12,6 +12,7 @@ import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -57,6 +58,17 @@ public sealed interface InternalMessage extends Database.Command {
     record GenerationTerminated(int generation) implements InternalMessage {}
 
     record PoolsTerminated(ActorRef<PoolsCommand> dead) implements InternalMessage {}
+
+    record ReplicasTerminated(ActorRef<?> dead) implements InternalMessage {}
+
+    /**
+     * @param lag         the largest lag; empty if no replica is running
+     * @param connections the number of read sessions
+     * @param trouble     why replicas keep failing
+     */
+    record ReplicaStatus(
+            ActorRef<?> from, int running, Optional<Duration> lag, int connections, Optional<String> trouble)
+            implements InternalMessage {}
 
     record QuorumTerminated(ActorRef<QuorumCommand> dead) implements InternalMessage {}
 

@@ -202,6 +202,13 @@ record TestDatabase(
         try (Connection agent = agent().connect(name);
                 Statement statement = agent.createStatement()) {
             statement.execute("CREATE EXTENSION IF NOT EXISTS amcheck");
+            amcheck(agent);
+        }
+    }
+
+    /** @param agent a superuser's connection to a database that has the extension */
+    static void amcheck(Connection agent) throws SQLException {
+        try (Statement statement = agent.createStatement()) {
             statement.execute(
                     "SELECT bt_index_check(indexrelid, true) FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
                             + " WHERE relam = (SELECT oid FROM pg_am WHERE amname = 'btree')");

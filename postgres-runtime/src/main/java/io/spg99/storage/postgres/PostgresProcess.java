@@ -55,6 +55,7 @@ public final class PostgresProcess {
     private static final Duration HELPER_DEADLINE = Duration.ofSeconds(10);
 
     private static final String READY = "database system is ready to accept connections";
+    private static final String READABLE = "database system is ready to accept read-only connections";
     private static final String HELD = "spg99_guard: held";
     private static final String PORT_TAKEN = "Address already in use";
 
@@ -116,6 +117,7 @@ public final class PostgresProcess {
     private final Deque<String> lastLines = new ArrayDeque<>();
     private final CompletableFuture<Void> held = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> readable = new CompletableFuture<>();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private final CompletableFuture<Integer> exit;
 
@@ -132,6 +134,7 @@ public final class PostgresProcess {
                     new IOException("PostgreSQL ended before it was ready: status=" + status + " log=" + lastError());
             held.completeExceptionally(ended);
             ready.completeExceptionally(ended);
+            readable.completeExceptionally(ended);
         });
     }
 
@@ -243,6 +246,11 @@ public final class PostgresProcess {
         return ready.minimalCompletionStage();
     }
 
+    /** Completes when a hot standby accepts read-only connections; fails if the server ends before that. */
+    public CompletionStage<Void> readable() {
+        return readable.minimalCompletionStage();
+    }
+
     /** Completes with the postmaster's exit status (128 + signal if killed) once it has ended and its log is read. */
     public CompletionStage<Integer> exit() {
         return exit.minimalCompletionStage();
@@ -320,10 +328,10 @@ public final class PostgresProcess {
 
     /**
      * Makes the server read its configuration and certificates again. The signal would end a server that has not
-     * installed its handlers yet, so it is sent once the server is held or ready. Does not block for long.
+     * installed its handlers yet, so it is sent once the server is held or accepts connections. Blocks briefly.
      */
     public void reload() {
-        CompletableFuture.anyOf(held, ready).thenRun(() -> signal("HUP"));
+        CompletableFuture.anyOf(held, readable, ready).thenRun(() -> signal("HUP"));
     }
 
     /** A server that was held has no autovacuum until this is called; to any other it means nothing. Does not block for long. */
@@ -490,6 +498,8 @@ public final class PostgresProcess {
         }
         if (!ready.isDone() && line.endsWith(READY)) {
             ready.complete(null);
+        } else if (!readable.isDone() && line.endsWith(READABLE)) {
+            readable.complete(null);
         } else if (!held.isDone() && line.endsWith(HELD)) {
             held.complete(null);
         }

@@ -30,6 +30,8 @@ final class AcceptorRequests {
 
     private final ActorRef<SafekeeperReply> replies;
 
+    private boolean hasReplicas;
+
     AcceptorRequests(
             Proposer proposer, SafekeeperDirectory safekeepers, long ownerToken, ActorRef<SafekeeperReply> replies) {
         this.proposer = proposer;
@@ -132,7 +134,12 @@ final class AcceptorRequests {
 
     void quorumPosition(Link to) {
         to.actor()
-                .tell(new SafekeeperCommand.QuorumPosition(timeline, proposer.generation(), proposer.quorumPosition()));
+                .tell(new SafekeeperCommand.QuorumPosition(
+                        timeline, proposer.generation(), proposer.quorumPosition(), hasReplicas));
+    }
+
+    void setHasReplicas(boolean any) {
+        hasReplicas = any;
     }
 
     /** Sends nothing unless the acceptor is established and the horizon has moved. */

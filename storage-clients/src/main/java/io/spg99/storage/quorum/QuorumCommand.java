@@ -62,9 +62,12 @@ public sealed interface QuorumCommand {
      */
     record Confirm(int generation, ActorRef<Optional<QuorumEvent.Advanced>> replyTo) implements Private {}
 
+    /** Says whether read replicas follow the timeline. The Safekeepers then report more often. No answer. */
+    record HasReplicas(boolean any) implements Private {}
+
     /** Removes the timeline from all three Safekeepers. Answer: {@link QuorumReply.Deleted} or Unavailable (retry). */
     record Delete(ActorRef<QuorumReply> replyTo) implements QuorumCommand {}
 
-    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and {@link Confirm}. */
+    /** What the quorum's actor handles beside the protocol: its timers, adapted replies and two commands above. */
     non-sealed interface Private extends QuorumCommand {}
 }

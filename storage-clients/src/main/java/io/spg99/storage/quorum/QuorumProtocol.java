@@ -252,6 +252,10 @@ public final class QuorumProtocol {
         return acceptors.any(acceptor -> !acceptor.formerStores().isEmpty());
     }
 
+    void setHasReplicas(boolean any) {
+        requests.setHasReplicas(any);
+    }
+
     boolean isFollowing() {
         return proposer.phase() == Phase.FOLLOWING;
     }

@@ -80,6 +80,7 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
         switch (command) {
             case FromSafekeeper from -> protocol.onReply(from.reply());
             case QuorumCommand.Confirm confirm -> confirmations.onRequest(confirm);
+            case QuorumCommand.HasReplicas replicas -> protocol.setHasReplicas(replicas.any());
             case Confirmations.Heard heard -> confirmations.onHeard(heard);
             default -> protocol.onCommand(command);
         }

@@ -101,8 +101,17 @@ public sealed interface SafekeeperCommand extends StorageMessage {
         }
     }
 
-    /** Two of three Safekeepers have the WAL of {@code generation} up to {@code lsn}: it may be served (W4). */
-    record QuorumPosition(TimelineId timeline, int generation, Lsn lsn) implements SafekeeperCommand {}
+    /**
+     * Two of three Safekeepers have the WAL of {@code generation} up to {@code lsn}: it may be served (W4).
+     *
+     * @param replicas whether read replicas wait for the next position, so that it should be reported sooner
+     */
+    record QuorumPosition(TimelineId timeline, int generation, Lsn lsn, boolean replicas) implements SafekeeperCommand {
+
+        public QuorumPosition(TimelineId timeline, int generation, Lsn lsn) {
+            this(timeline, generation, lsn, false);
+        }
+    }
 
     /** WAL before {@code horizon} is archived, and below a published snapshot: it may be removed (W6). */
     record Trim(TimelineId timeline, int generation, Lsn horizon) implements SafekeeperCommand {}

@@ -99,7 +99,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
 
     /**
      * Where this Safekeeper's durable WAL ends; sent on request, and while attached whenever it has moved (at most every
-     * 100 ms).
+     * 100 ms, or every 10 ms for read replicas).
      *
      * @param generation last generation with bytes here
      * @param following  a stream from that generation's writer is up

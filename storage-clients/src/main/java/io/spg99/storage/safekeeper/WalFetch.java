@@ -15,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,7 @@ public final class WalFetch {
     private final Threads threads;
 
     private volatile boolean cancelled;
+    private volatile Optional<Lsn> expected = Optional.empty();
     private volatile @Nullable ReplicationConnection current;
 
     /** @param applicationName how the Safekeeper logs this client */
@@ -77,7 +80,7 @@ public final class WalFetch {
             Progress progress = new Progress(next, to, sink, threads);
             try (ReplicationConnection connection = open(source)) {
                 connection.start(next, history.upTo(to).last().generation());
-                progress.readFrom(connection);
+                progress.readFrom(connection, () -> expected);
             } catch (ReplicationException e) {
                 if (cancelled) {
                     throw e;
@@ -137,6 +140,14 @@ public final class WalFetch {
                 source.socket());
     }
 
+    /**
+     * Says where the WAL of a running writer ends now. The fetch then stays with a quiet source that has sent that
+     * much, and leaves one that has not. Any thread may call it.
+     */
+    public void expect(Lsn end) {
+        expected = Optional.of(end);
+    }
+
     /** Ends a running fetch, and every later one, with an exception. */
     public void cancel() {
         cancelled = true;
@@ -159,7 +170,7 @@ public final class WalFetch {
             this.threads = threads;
         }
 
-        void readFrom(ReplicationConnection connection) throws IOException {
+        void readFrom(ReplicationConnection connection, Supplier<Optional<Lsn>> expected) throws IOException {
             Stall stall = new Stall(threads);
             while (next.isBefore(to)) {
                 ReplicationMessage message = connection.receive();
@@ -171,7 +182,7 @@ public final class WalFetch {
                         take(wal.at(), wal.bytes());
                         stall.reset();
                     }
-                    case ReplicationMessage.Keepalive alive -> stall.check(next);
+                    case ReplicationMessage.Keepalive alive -> stall.check(next, expected.get());
                 }
             }
         }
@@ -203,8 +214,8 @@ public final class WalFetch {
             since = threads.nanoTime();
         }
 
-        void check(Lsn next) throws ReplicationException {
-            if (threads.nanoTime() - since > SILENCE.toNanos()) {
+        void check(Lsn next, Optional<Lsn> expected) throws ReplicationException {
+            if (expected.map(next::isBefore).orElseGet(() -> threads.nanoTime() - since > SILENCE.toNanos())) {
                 throw new ReplicationException("the source's WAL ends at " + next);
             }
         }

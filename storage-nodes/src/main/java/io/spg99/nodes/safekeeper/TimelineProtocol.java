@@ -23,6 +23,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -115,6 +118,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     /** The time between two position reports. The writer gets positions at once, on its own connection. */
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
 
+    /** Delays the next report while read replicas wait for it. The actors' timers are too coarse for that. */
+    private static final Executor REPORT_FOR_REPLICAS =
+            CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
+
     /** A disk that failed is not tried again at once. */
     private static final Duration REOPEN_AFTER = Duration.ofSeconds(2);
 
@@ -144,6 +151,9 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private @Nullable Establishing establishing;
     private @Nullable WalReceiver receiver;
     private boolean following;
+
+    /** Whether read replicas follow the timeline, as the last quorum position said. */
+    private boolean hasReplicas;
 
     /** Receives positions while attached. */
     private @Nullable ActorRef<SafekeeperReply> follower;
@@ -702,7 +712,11 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private void onProgress() {
         changed();
         report();
-        timers.startSingleTimer(Tick.REPORT, REPORT_INTERVAL);
+        if (hasReplicas) {
+            REPORT_FOR_REPLICAS.execute(() -> self.tell(Tick.REPORT));
+        } else {
+            timers.startSingleTimer(Tick.REPORT, REPORT_INTERVAL);
+        }
     }
 
     private void onReport() {
@@ -754,6 +768,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 && position.generation() == open.view().promised()
                 && open.isEstablished(position.generation())) {
             serving.quorum(position.lsn());
+            hasReplicas = position.replicas();
             WalReceiver running = receiver;
             if (running != null && running.generation() == position.generation()) {
                 running.quorum(position.lsn());

@@ -23,7 +23,7 @@ public final class ChildSpawner {
     }
 
     /** @param terminated makes the message that the actor receives when the child has terminated */
-    <T> ActorRef<T> spawn(String role, Behavior<T> behavior, Function<ActorRef<T>, Command> terminated) {
+    public <T> ActorRef<T> spawn(String role, Behavior<T> behavior, Function<ActorRef<T>, Command> terminated) {
         spawned++;
         ActorRef<T> child = context.spawn(behavior, role + "-" + spawned);
         context.watchWith(child, terminated.apply(child));

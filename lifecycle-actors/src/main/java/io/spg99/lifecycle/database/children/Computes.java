@@ -56,6 +56,25 @@ public final class Computes {
         }
     }
 
+    /** Describes the running writer for the replicas that follow it. */
+    public GenerationSpec describeWriter(Existing database) {
+        DatabaseSpec spec = database.spec();
+        return new GenerationSpec(
+                actor.id(),
+                spec.name(),
+                spec.roleName(),
+                database.made().image(),
+                database.made().timeline(),
+                database.generation(),
+                database.configured(),
+                actor.services().profiles().apply(database.runningProfile()),
+                OptionalInt.empty(),
+                0,
+                Optional.empty(),
+                0,
+                Optional.of(spec.tenant()));
+    }
+
     public boolean hasWriter() {
         return writer.isPresent();
     }

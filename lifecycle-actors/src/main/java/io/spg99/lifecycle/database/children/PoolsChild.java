@@ -103,7 +103,7 @@ public final class PoolsChild {
         tell(new PoolsCommand.WriterReady(generation, location(writer)));
     }
 
-    private static WriterLocation location(WriterAddress writer) {
+    public static WriterLocation location(WriterAddress writer) {
         return new WriterLocation(writer.host(), writer.port(), writer.socket().map(Path::toString));
     }
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
@@ -114,12 +115,20 @@ public final class QuorumChild {
 
     /** See {@link QuorumCommand.Confirm}. */
     public CompletionStage<Optional<QuorumEvent.Advanced>> confirm(int generation) {
-        return child.map(quorum -> AskPattern.<QuorumCommand, Optional<QuorumEvent.Advanced>>ask(
-                        quorum,
-                        replyTo -> new QuorumCommand.Confirm(generation, replyTo),
-                        CONFIRM_LIMIT,
-                        actor.context().getSystem().scheduler()))
+        return child.map(quorum ->
+                        confirm(quorum, generation, actor.context().getSystem().scheduler()))
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()));
+    }
+
+    /** The same for another child of the Database actor, which has the quorum from {@link #ref}. */
+    public static CompletionStage<Optional<QuorumEvent.Advanced>> confirm(
+            ActorRef<QuorumCommand> quorum, int generation, Scheduler scheduler) {
+        return AskPattern.ask(
+                quorum, replyTo -> new QuorumCommand.Confirm(generation, replyTo), CONFIRM_LIMIT, scheduler);
+    }
+
+    public Optional<ActorRef<QuorumCommand>> ref() {
+        return child;
     }
 
     /** Stops the child, whose timeline was replaced. */

@@ -118,7 +118,7 @@ public final class Removal {
                     replyTo,
                     new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
         }
-        int connections = inspected.activity().get().connections();
+        int connections = inspected.activity().get().connections() + demand.readSessions();
         return connections > 0
                 ? actor.reply(
                         replyTo,

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -41,6 +42,7 @@ public final class DatabaseStatus {
     private final ClientDemand demand;
     private final StorageProgress storage;
     private final Autoscaling autoscaling;
+    private final ReplicasChild replicas;
     private final LongSupplier sequenceNumber;
 
     /** The number of client connections, as the pools last reported it. */
@@ -57,6 +59,7 @@ public final class DatabaseStatus {
             ClientDemand demand,
             StorageProgress storage,
             Autoscaling autoscaling,
+            ReplicasChild replicas,
             LongSupplier sequenceNumber) {
         this.actor = actor;
         this.requests = requests;
@@ -65,6 +68,7 @@ public final class DatabaseStatus {
         this.demand = demand;
         this.storage = storage;
         this.autoscaling = autoscaling;
+        this.replicas = replicas;
         this.sequenceNumber = sequenceNumber;
     }
 
@@ -105,9 +109,12 @@ public final class DatabaseStatus {
         LiveStatus live = new LiveStatus(
                 storage.reported(),
                 demand.lastUsed(),
-                connections,
+                connections + demand.readSessions(),
                 demand.isWakeDeferred(),
-                quorum.whyCommitsWait().or(requests::lastFailure).or(() -> restoreTrouble),
+                quorum.whyCommitsWait()
+                        .or(requests::lastFailure)
+                        .or(() -> restoreTrouble)
+                        .or(replicas::trouble),
                 autoscaling.lastDecision());
         String worker = actor.services()
                 .relocation()
@@ -117,7 +124,7 @@ public final class DatabaseStatus {
     }
 
     private ReadersView readers(Existing database) {
-        return ReadersView.of(database.spec().tunables().readers());
+        return replicas.addTo(ReadersView.of(database.spec().tunables().readers()));
     }
 
     public void setRestoreTrouble(Optional<String> reason) {

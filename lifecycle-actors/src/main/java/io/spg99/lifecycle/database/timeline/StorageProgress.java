@@ -14,9 +14,11 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -101,6 +103,11 @@ public final class StorageProgress {
     /** Returns since when commits have been waiting to be archived, as far as this incarnation of the actor knows. */
     public Optional<Instant> unarchivedSince() {
         return unarchivedSince;
+    }
+
+    /** Returns the Safekeepers that serve the WAL, best first; none before the quorum's first report. */
+    public List<WalSource> walSources() {
+        return lastAdvance.map(QuorumEvent.Advanced::sources).orElse(List.of());
     }
 
     /** Forgets everything about a timeline that was replaced. */

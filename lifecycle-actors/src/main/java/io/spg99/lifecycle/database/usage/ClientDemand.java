@@ -47,6 +47,9 @@ public final class ClientDemand {
     /** Whether a subscription needs the writer, as the last writer or the Reconciler has said. */
     private boolean subscribed;
 
+    /** The number of read sessions; empty unless replicas are wanted or running. */
+    private OptionalInt readSessions = OptionalInt.empty();
+
     public ClientDemand(
             DatabaseContext actor,
             Computes computes,
@@ -148,6 +151,27 @@ public final class ClientDemand {
 
     public boolean isSubscribed() {
         return subscribed;
+    }
+
+    public void onReplicas(int sessions) {
+        readSessions = OptionalInt.of(sessions);
+        maintenance.interrupt();
+    }
+
+    public void onReplicasEnded() {
+        readSessions = OptionalInt.empty();
+    }
+
+    public boolean hasReplicas() {
+        return readSessions.isPresent();
+    }
+
+    public int readSessions() {
+        return readSessions.orElse(0);
+    }
+
+    public void markUsed() {
+        lastUsed = Optional.of(actor.now());
     }
 
     public void markLostWithActor(int generation) {

@@ -124,6 +124,7 @@ public final class Stopping {
                 || database.scaleState().pastTheWriter()
                 || usedMeanwhile
                 || demand.isSubscribed()
+                || demand.hasReplicas()
                 || maintenance.isRunning(database)) {
             return actor.ignoreStale(idle);
         }

@@ -1,0 +1,149 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.image.Estate;
+import io.spg99.compute.image.ReplicaSnapshot;
+import io.spg99.compute.log.LogLine;
+import io.spg99.storage.postgres.LogNames;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The PostgreSQL server of a read replica, with its files and its WAL stream. It starts like the standby of a
+ * candidate, but this class cannot promote it. Any thread may call the methods that do not block.
+ */
+public final class ReplicaServer {
+
+    private final ComputeNode node;
+    private final GenerationSpec spec;
+
+    // The start sets these in this order.
+    private volatile Optional<ReplicaSnapshot> snapshot = Optional.empty();
+    private volatile Optional<WalProvider.Following> wal = Optional.empty();
+    private volatile Optional<PostgresProcess> process = Optional.empty();
+
+    /** @param writer the generation that the replica follows */
+    public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
+        this.node = node;
+        // A replica has no number of its own, so this name keeps its directory and its cgroup apart from the writer's.
+        String name = writer.databaseId() + "-" + id;
+        writer.tenant().ifPresent(tenant -> LogNames.put(name, tenant, writer.databaseName()));
+        this.spec = new GenerationSpec(
+                name,
+                writer.databaseName(),
+                writer.roleName(),
+                writer.image(),
+                writer.base(),
+                writer.generation(),
+                writer.configured(),
+                writer.profile(),
+                OptionalInt.of(writer.generation()),
+                0,
+                Optional.empty(),
+                writer.previous(),
+                writer.tenant());
+    }
+
+    /** Starts the server, and blocks until it accepts connections. It may still have WAL to replay then. */
+    public WriterAddress start(Recovery known, Duration maxStandbyDelay) throws IOException {
+        GenerationFiles files = node.files();
+        ReplicaSnapshot chosen = files.chooseForReplica(spec, node.clock());
+        snapshot = Optional.of(chosen);
+        int port = node.provisioner()
+                .provision(spec, node::freePort, chosen::first)
+                .port();
+        files.writeDataFiles(spec, chosen.first());
+
+        // The snapshot may be newer than the known position. It has only WAL that the quorum has.
+        Recovery from = new Recovery(known.history(), Lsn.max(known.end(), chosen.end()), known.sources());
+        files.fetchWal(
+                spec, from, Prefetch.start(Runnable::run, () -> Estate.NONE), CompletableFuture.completedFuture(true));
+        wal = Optional.of(node.standbyLauncher().follow(spec, from));
+
+        Map<String, String> parameters = Map.of(
+                "max_standby_archive_delay",
+                maxStandbyDelay.toMillis() + "ms",
+                // A statement can wait for a lock of the writer while replay waits for that statement. PostgreSQL
+                // does not detect this deadlock. Nor is such a lock ever released if the writer was lost.
+                "lock_timeout",
+                "5s",
+                // A hot standby needs as many as any writer whose WAL it replays.
+                "max_wal_senders",
+                "26",
+                // Nothing advances the Safekeepers' slot here, so it would keep all WAL.
+                "max_slot_wal_keep_size",
+                "0",
+                "wal_keep_size",
+                "0");
+        PostgresProcess started = node.standbyLauncher().launch(spec, from, port, parameters, position -> {});
+        process = Optional.of(started);
+        Blocking.await(started.readable().toCompletableFuture());
+        files.markServing(spec);
+        return node.launcher().address(spec, port);
+    }
+
+    /** Returns the end of the WAL that has arrived. */
+    public Lsn received() {
+        return wal.map(WalProvider.Following::received).orElse(Lsn.ZERO);
+    }
+
+    /** See {@link WalProvider.Following#expect}. */
+    public void expect(Lsn end, List<WalSource> sources) {
+        wal.ifPresent(stream -> stream.expect(end, sources));
+    }
+
+    /** Ends the WAL stream. Blocks briefly. */
+    public void stopFollowing() {
+        wal.ifPresent(WalProvider.Following::stop);
+    }
+
+    /** Returns why the replica cannot go on, if that is so. */
+    public Optional<String> failure() {
+        return process.filter(server -> !server.isAlive())
+                .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
+                .or(() -> wal.flatMap(WalProvider.Following::failure))
+                .or(() -> snapshot.filter(ReplicaSnapshot::isLost).map(lost -> "the hold on its snapshot was lost"));
+    }
+
+    /** Renews the hold of a started server, if that is due. Blocks. */
+    public void renewHold() throws IOException {
+        snapshot.orElseThrow().renewIfDue();
+    }
+
+    /** Switches a started server to a newer snapshot, if it has replayed one. Blocks. */
+    public void advanceSnapshot(Lsn published, Lsn replayed) throws IOException {
+        node.files().advanceReplica(spec, snapshot.orElseThrow(), published, replayed);
+    }
+
+    /** Removes and returns the next lines for the tenant's log. */
+    public List<LogLine> takeLog() {
+        return node.logs().take(spec);
+    }
+
+    /** Kills the server. A replica has nothing to save. */
+    public void kill() {
+        process.ifPresent(PostgresProcess::kill);
+    }
+
+    /** Removes the processes, the files and the hold. No other blocking method may be running. Blocks. */
+    public void remove() throws IOException {
+        kill();
+        try {
+            stopFollowing();
+        } finally {
+            node.cleanup().remove(spec, false);
+        }
+        if (snapshot.isPresent()) {
+            snapshot.get().release();
+        }
+    }
+}

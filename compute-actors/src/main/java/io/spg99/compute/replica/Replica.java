@@ -1,0 +1,265 @@
+package io.spg99.compute.replica;
+
+import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.generation.BlockingStep;
+import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.ReplicaServer;
+import io.spg99.compute.log.LogLine;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The agent of one read replica. A {@link ReplicaHost} spawns it, and it reports to its owner. It is never restarted:
+ * after any failure it stops, and the owner starts another replica. However it stops, its server and files are removed.
+ *
+ * <pre>
+ * event                                    action
+ * spawned                                  send Begun; start the server, and wait until it has caught up
+ * started, then every 100 ms               ask the server how far it has replayed; send Replayed
+ * Renew                                    extend the lease; maintain the snapshot; send Logged
+ * Retire                                   the same, but take no more WAL
+ * the server, its WAL or its hold fails    send Failed; stop
+ * Stop, the owner is gone, the lease ends  stop
+ * </pre>
+ */
+public final class Replica extends AbstractBehavior<Replica.Command> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** The owner renews every second. The lease ends a replica whose Begun or Stop was lost between nodes. */
+    private static final Duration LEASE = Duration.ofSeconds(30);
+
+    /** A slow or frozen replica must not take the threads that writers need. Each replica uses three at most. */
+    private static final Executor STEP_THREADS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("replica-", 1).daemon().factory());
+
+    public sealed interface Command {}
+
+    /**
+     * @param end      the quorum position
+     * @param sources  the Safekeepers that serve the WAL, best first
+     * @param snapshot the end of the newest snapshot
+     */
+    public record Renew(Lsn end, List<WalSource> sources, Lsn snapshot) implements Command, ComputeMessage {
+
+        public Renew {
+            sources = List.copyOf(sources);
+        }
+    }
+
+    /** Takes the place of {@link Renew} for a replica that only finishes its transactions. */
+    public enum Retire implements Command, ComputeMessage {
+        INSTANCE
+    }
+
+    public enum Stop implements Command, ComputeMessage {
+        INSTANCE
+    }
+
+    private enum Poll implements Command {
+        INSTANCE
+    }
+
+    private record Started(WriterAddress address) implements Command {}
+
+    private record Polled(Lsn replayed) implements Command {}
+
+    private enum Maintained implements Command {
+        INSTANCE
+    }
+
+    private record StepFailed(Step step, String reason) implements Command {}
+
+    private enum Step {
+        START,
+        POLL,
+        MAINTAIN
+    }
+
+    private final ReplicaHost.Begin begin;
+    private final TimerScheduler<Command> timers;
+    private final Executor blocking;
+    private final ReplicaServer server;
+    private final ReplayMonitor monitor = new ReplayMonitor();
+
+    /** The latest step of each kind. */
+    private final Map<Step, BlockingStep<Command>> steps = new EnumMap<>(Step.class);
+
+    /** Present once the server has caught up. */
+    private Optional<WriterAddress> address = Optional.empty();
+
+    private Lsn replayed = Lsn.ZERO;
+
+    static Behavior<Command> create(ReplicaHost.Begin begin, ComputeNode node) {
+        return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Replica(context, timers, begin, node)));
+    }
+
+    private Replica(
+            ActorContext<Command> context, TimerScheduler<Command> timers, ReplicaHost.Begin begin, ComputeNode node) {
+        super(context);
+        this.begin = begin;
+        this.timers = timers;
+        this.blocking = node.blocking();
+        this.server = new ReplicaServer(node, begin.id(), begin.writer());
+        context.watchWith(begin.owner(), Stop.INSTANCE);
+        timers.startSingleTimer(Stop.INSTANCE, LEASE);
+        begin.owner().tell(new ReplicaEvent.Begun(begin.id(), context.getSelf()));
+        runUnlessRunning(Step.START, () -> {
+            WriterAddress started = server.start(begin.from(), begin.maxStandbyDelay());
+            monitor.awaitReplay(started, begin.from().end());
+            return new Started(started);
+        });
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Command.class, this::onCommand)
+                .onSignal(PostStop.class, signal -> onPostStop())
+                .build();
+    }
+
+    private Behavior<Command> onCommand(Command command) {
+        return switch (command) {
+            case Renew renew -> onRenew(renew);
+            case Retire retire -> onRetire();
+            case Stop stop -> Behaviors.stopped();
+            case Started started -> onStarted(started.address());
+            case Poll poll -> onPoll();
+            case Polled polled -> onPolled(polled.replayed());
+            case Maintained maintained -> this;
+            case StepFailed failed -> onStepFailed(failed);
+        };
+    }
+
+    private Behavior<Command> onStarted(WriterAddress started) {
+        address = Optional.of(started);
+        timers.startTimerWithFixedDelay(Poll.INSTANCE, POLL_INTERVAL);
+        return onPoll();
+    }
+
+    private Behavior<Command> onPoll() {
+        Optional<String> failure = server.failure();
+        if (failure.isPresent()) {
+            return fail(failure.get());
+        }
+        WriterAddress serving = address.orElseThrow();
+        runUnlessRunning(Step.POLL, () -> new Polled(monitor.replayed(serving)));
+        return this;
+    }
+
+    private Behavior<Command> onPolled(Lsn position) {
+        replayed = position;
+        begin.owner().tell(new ReplicaEvent.Replayed(begin.id(), address.orElseThrow(), server.received(), replayed));
+        return this;
+    }
+
+    private Behavior<Command> onRenew(Renew renew) {
+        server.expect(renew.end(), renew.sources());
+        Lsn position = replayed;
+        return extendLease(() -> {
+            server.renewHold();
+            server.advanceSnapshot(renew.snapshot(), position);
+            return Maintained.INSTANCE;
+        });
+    }
+
+    private Behavior<Command> onRetire() {
+        return extendLease(() -> {
+            server.stopFollowing();
+            server.renewHold();
+            return Maintained.INSTANCE;
+        });
+    }
+
+    private Behavior<Command> extendLease(Callable<Command> maintenance) {
+        timers.startSingleTimer(Stop.INSTANCE, LEASE);
+        forwardLog();
+        if (address.isPresent()) {
+            runUnlessRunning(Step.MAINTAIN, maintenance);
+        }
+        return this;
+    }
+
+    /** The other steps are repeated. If they keep failing, the owner misses the reports, or the hold expires. */
+    private Behavior<Command> onStepFailed(StepFailed failed) {
+        if (failed.step() == Step.START) {
+            return fail("the start failed: " + failed.reason());
+        }
+        LOG.info(
+                "a step of a replica failed: database={} replica={} step={} reason={}",
+                begin.writer().databaseId(),
+                begin.id(),
+                failed.step(),
+                failed.reason());
+        return this;
+    }
+
+    private Behavior<Command> fail(String reason) {
+        forwardLog();
+        begin.owner().tell(new ReplicaEvent.Failed(begin.id(), reason));
+        return Behaviors.stopped();
+    }
+
+    private void forwardLog() {
+        for (List<LogLine> lines = server.takeLog(); !lines.isEmpty(); lines = server.takeLog()) {
+            begin.owner().tell(new ReplicaEvent.Logged(begin.id(), lines));
+        }
+    }
+
+    private void runUnlessRunning(Step step, Callable<Command> work) {
+        BlockingStep<Command> last = steps.get(step);
+        if (last == null || last.done().isDone()) {
+            BlockingStep<Command> next = BlockingStep.start(STEP_THREADS, work);
+            steps.put(step, next);
+            getContext()
+                    .pipeToSelf(
+                            next.done(),
+                            (result, failure) -> result != null ? result : new StepFailed(step, failure.toString()));
+        }
+    }
+
+    private Behavior<Command> onPostStop() {
+        server.kill();
+        steps.values().forEach(BlockingStep::cancel);
+        CompletableFuture<?>[] running =
+                steps.values().stream().map(BlockingStep::done).toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<Void> unused =
+                CompletableFuture.allOf(running).whenCompleteAsync((ended, failure) -> remove(), blocking);
+        return this;
+    }
+
+    /** Runs on another thread, when no step is running any more. */
+    private void remove() {
+        try (monitor) {
+            server.remove();
+        } catch (Exception e) {
+            LOG.warn(
+                    "cannot remove all of a replica: database={} replica={} reason={}",
+                    begin.writer().databaseId(),
+                    begin.id(),
+                    e.toString());
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.spg99.compute.replica;
+
+import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.log.LogLine;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
+import java.util.List;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** What a {@link Replica} reports to its owner, which may be on another node. */
+public sealed interface ReplicaEvent extends ComputeMessage {
+
+    String id();
+
+    /** The first event. The replica is starting, and takes commands. */
+    record Begun(String id, ActorRef<Replica.Command> replica) implements ReplicaEvent {}
+
+    /** The server has answered a query. The first report comes when it has all commits from before its start. */
+    record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) implements ReplicaEvent {}
+
+    /** Lines for the tenant's log. */
+    record Logged(String id, List<LogLine> lines) implements ReplicaEvent {
+
+        public Logged {
+            lines = List.copyOf(lines);
+        }
+    }
+
+    /** The replica has ended by itself. */
+    record Failed(String id, String reason) implements ReplicaEvent {}
+}

@@ -5,7 +5,7 @@ import java.util.List;
 /** {@code spg99 db branch} and {@code db rotate}. */
 final class BranchCommands {
 
-    static final String MOMENT = "a time (UTC unless it has a zone), '2h ago', or an LSN";
+    static final String MOMENT = "a time (UTC unless it has a zone), '2h ago', an LSN, or a restore point";
 
     static final String KEEP_PASSWORDS = "Let the parent's other roles log in with their passwords.";
 

@@ -230,7 +230,7 @@ final class DatabaseCommands {
                         Failure.wrongCall("--history-retention %s: must be %s".formatted(text, HistoryRetention.RULE)));
     }
 
-    private static Json expiry(Call call, String text) {
+    static Json expiry(Call call, String text) {
         if (text.strip().equalsIgnoreCase("never")) {
             return Json.NULL;
         }

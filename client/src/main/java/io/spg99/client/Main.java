@@ -41,6 +41,7 @@ public final class Main {
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),
+                        PointCommands.all().stream(),
                         TimelineCommands.all().stream(),
                         Stream.of(ApplyCommand.command()),
                         ProfileCommands.all().stream(),

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * A point in a database's history: a time, an LSN or now.
+ * A point in a database's history: a time, an LSN, the name of a restore point, or now.
  *
  * @param value as the API takes it; a time is absolute and in UTC
  */
@@ -15,6 +15,7 @@ record Moment(String value) {
     static final Moment NOW = new Moment("now");
 
     private static final Pattern LSN = Pattern.compile("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}");
+    private static final Pattern POINT = Pattern.compile("(?!(?i:now$|today|yesterday|tomorrow))[A-Za-z][\\w.-]{0,62}");
 
     /** Reads {@code --at}. A relative time counts from the server's clock, and is fixed by this call. */
     static Moment of(Call call) {
@@ -47,13 +48,16 @@ record Moment(String value) {
         if (LSN.matcher(word).matches()) {
             return new Moment(word.toUpperCase(Locale.ROOT));
         }
+        if (POINT.matcher(word).matches() && Durations.parse(word).isEmpty()) {
+            return new Moment(word);
+        }
         return times.before(option, text)
                 // Other options read 1405 as seconds. Here it is more likely a mistyped 14:05.
                 .filter(time -> !word.matches("\\d{1,7}"))
                 .map(Instant::toString)
                 .map(Moment::new)
-                .orElseThrow(() ->
-                        Failure.wrongCall("%s %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, or now"
+                .orElseThrow(() -> Failure.wrongCall(
+                        "%s %s: %s, how long ago like '10 minutes ago', an LSN like 0/1A2B3C8, a restore point, or now"
                                 .formatted(option, text, Times.RULE)));
     }
 
@@ -65,6 +69,9 @@ record Moment(String value) {
     /** Returns the words for it in a message. Commit times have microseconds, so further digits mean nothing. */
     @Override
     public String toString() {
+        if (POINT.matcher(value).matches()) {
+            return "the restore point " + value;
+        }
         return LSN.matcher(value).matches() ? "LSN " + value : value.replaceFirst("T(.{8,15})\\d*Z", " $1 UTC");
     }
 }

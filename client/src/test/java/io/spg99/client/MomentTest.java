@@ -43,6 +43,7 @@ class MomentTest {
             0:05 local                        | 2026-12-26T23:05:00Z
             12:05 am                          | 2026-12-26T00:05:00Z
             2:05pm America/Denver             | 2026-12-26T21:05:00Z
+            Before_Migration-1.2              | Before_Migration-1.2
             yesterday 14:05                   | 2026-12-25T14:05:00Z
             Yesterday  at 14:05 local         | 2026-12-26T13:05:00Z
             2h ago                            | 2026-12-26T21:30:00Z

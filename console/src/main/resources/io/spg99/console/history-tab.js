@@ -9,6 +9,7 @@ import { ago, count, moment, size } from './format.js';
 import { branchPoint, broughtBackView, changeText, commitMark, exactText, momentView, restoreMark, restoreText, retentionText } from './history-texts.js';
 import { withOlderCommits } from './marks.js';
 import { isLsn, lsnDistance, momentAt, NOW, parseMoment } from './moments.js';
+import { RestorePoints } from './points.js';
 import { askToRestore } from './restoring.js';
 import { may } from './rights.js';
 import { Timeline } from './timeline.js';
@@ -50,6 +51,7 @@ export class HistoryPage {
     this.closed = new AbortController();
     this.timeline = new Timeline((picked) => this.choose(picked));
     this.tree = new BranchTree(host.tenant);
+    this.points = new RestorePoints(host);
   }
 
   open() {
@@ -71,6 +73,9 @@ export class HistoryPage {
     const stamp = [database?.timeline_id, database?.archived_lsn, database?.history_retention, database?.state === 'creating'].join();
     if (database && (this.problem || stamp !== this.loaded.stamp || Date.now() - this.loaded.time > REFRESH_MS)) {
       this.load(stamp);
+      this.points.load();
+    } else if (this.points.isUnsettled()) {
+      this.points.load();
     }
   }
 
@@ -120,6 +125,12 @@ export class HistoryPage {
     update();
   }
 
+  /** The view looks the name up, so the choice ends when the point is deleted. @param {string} name */
+  choosePoint(name) {
+    this.choose(undefined, name);
+    document.querySelector('.chooser')?.scrollIntoView({ block: 'nearest' });
+  }
+
   /** @param {Database} database @param {Moment} chosen */
   async preview(database, chosen) {
     // The browser's Back button then returns to the same moment.
@@ -155,7 +166,7 @@ export class HistoryPage {
       ${figuresView(database, history)} ${this.chooserView(database, history)}
       <div class="columns">
         <div>${this.commitsView(history)}</div>
-        <div>${this.restoresView(database, history)} ${this.tree.view(database)}</div>
+        <div>${this.points.view(this.typed, (name) => this.choosePoint(name))} ${this.restoresView(database, history)} ${this.tree.view(database)}</div>
       </div>`;
   }
 
@@ -164,7 +175,7 @@ export class HistoryPage {
     const window = windowOf(history);
     const marks = this.marks(database, history);
     const isBareLsn = this.chosen && isLsn(this.chosen.at) && this.chosen.time === undefined;
-    const chosen = (isBareLsn && marks.find(({ at }) => at === this.chosen?.at)) || this.chosen;
+    const chosen = (isBareLsn && marks.find(({ at }) => at === this.chosen?.at)) || this.chosen || this.points.named(this.typed);
     const fault = !chosen ? t('moment_unreadable') : isOutside(chosen, window) ? t('moment_outside', { earliest: moment(history.earliest) }) : '';
     const usable = fault || database.restoring ? undefined : chosen;
     const onInput = (/** @type {Event} */ event) => this.choose(parseMoment(inputValue(event), serverTime()), inputValue(event));
@@ -184,7 +195,8 @@ export class HistoryPage {
             ? html`<button class="primary" ?disabled=${!usable || this.isOpeningPreview} @click=${() => usable && this.preview(database, usable)}>
                 ${t(this.isOpeningPreview ? 'preview_opening' : 'preview_open')}
               </button>
-              <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToBranch(database, usable)}>${t('branch_here')}</button>`
+              <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToBranch(database, usable)}>${t('branch_here')}</button>
+              <button class="quiet" ?disabled=${!usable} @click=${() => usable && this.points.askToCreate(usable)}>${t('point_here')}</button>`
             : nothing
         }
         ${

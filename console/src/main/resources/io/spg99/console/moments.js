@@ -4,7 +4,7 @@
  * A point in a database's history.
  *
  * @typedef {object} Moment
- * @property {string} at as the API takes it: `now`, a time in UTC, or an LSN
+ * @property {string} at as the API takes it: `now`, a time in UTC, an LSN, or the name of a restore point
  * @property {number} [time] in milliseconds since 1970; an LSN has one only if it belongs to a known event
  */
 

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,11 @@ record GatedHistories(Histories histories, HistoryGate gate) implements Historie
     @Override
     public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
         return unlessRefused(HistoryReply.Conflict::new, () -> histories.show(databaseId, before, limit));
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
+        return unlessRefused(HistoryReply.Conflict::new, () -> histories.points(databaseId, request));
     }
 
     @Override

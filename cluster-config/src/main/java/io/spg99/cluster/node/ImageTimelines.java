@@ -9,10 +9,12 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.snapshot.PointCosts;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -73,6 +75,11 @@ final class ImageTimelines implements TimelineStore {
     @Override
     public CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {
         return Blocking.run(blocking, () -> SealedLogins.read(objects, timeline));
+    }
+
+    @Override
+    public CompletionStage<Map<TimelineId, Long>> pointBytes(TimelineId current, List<TimelineId> points) {
+        return Blocking.run(blocking, () -> PointCosts.of(objects, current, points));
     }
 
     @Override

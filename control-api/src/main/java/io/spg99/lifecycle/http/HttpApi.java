@@ -88,6 +88,7 @@ public final class HttpApi {
                         new DatabaseRoutes(services, settings).routes(),
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services).routes(),
+                        new RestorePointRoutes(services).routes(),
                         new ImportRoutes(services.catalog()).routes(),
                         new DiffRoutes(services, sql, config).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),

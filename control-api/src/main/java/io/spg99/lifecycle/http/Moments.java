@@ -5,12 +5,22 @@ import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Reads the moment of a branch or a restore. */
 final class Moments {
 
     static final String RULE = "must be a time like 2026-12-26 14:05 (UTC) or 2026-12-26T14:05:00+01:00,"
-            + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, or \"now\"";
+            + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, the name of a restore point, or \"now\"";
+
+    static final String NAME_RULE = "must begin with a letter, have at most 63 letters, digits, \"_\", \"-\" and \".\","
+            + " and not read like a time, as \"now\" and \"yesterday\" do";
+
+    private static final Pattern NAME = Pattern.compile("[A-Za-z][\\w.-]{0,62}");
+
+    /** The command line or the Console reads these as a time, or as a part of one. */
+    private static final Pattern TIME_WORD =
+            Pattern.compile("(?i)now|ago|(?:today|yesterday|tomorrow).*|pt?\\d[\\d.dthms]*[dhms]");
 
     private Moments() {}
 
@@ -25,7 +35,15 @@ final class Moments {
         return lsn(text)
                 .map(Moment::at)
                 .or(() -> Times.parsePast(text, now.truncatedTo(ChronoUnit.MICROS))
-                        .map(Moment::at));
+                        .map(Moment::at))
+                .or(() -> pointName(text).map(Moment::named));
+    }
+
+    static Optional<String> pointName(String text) {
+        return Optional.of(text.strip())
+                .filter(NAME.asMatchPredicate())
+                .filter(name -> !TIME_WORD.matcher(name).matches()
+                        && Times.parsePast(name, Instant.now()).isEmpty());
     }
 
     static Optional<Lsn> lsn(String text) {

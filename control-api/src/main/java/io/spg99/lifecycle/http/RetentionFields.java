@@ -50,12 +50,16 @@ final class RetentionFields {
     }
 
     private static Retention read(JsonBody body, Retention before) {
-        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         Duration history = body.value(HISTORY, text -> duration(text).filter(RetentionFields::isAllowed), HISTORY_RULE)
                 .orElse(before.history());
-        Optional<Instant> expiry =
-                body.value(EXPIRY, text -> Times.parseFuture(text, now).filter(now::isBefore), EXPIRY_RULE);
-        return new Retention(history, body.isNull(EXPIRY) ? Optional.empty() : expiry.or(before::expiresAt));
+        return new Retention(
+                history, body.isNull(EXPIRY) ? Optional.empty() : expiry(body).or(before::expiresAt));
+    }
+
+    /** Returns empty if the field is missing or null. */
+    static Optional<Instant> expiry(JsonBody body) {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        return body.value(EXPIRY, text -> Times.parseFuture(text, now).filter(now::isBefore), EXPIRY_RULE);
     }
 
     private static Optional<Duration> duration(String text) {

@@ -76,12 +76,29 @@ final class Sources {
     CompletionStage<Source> locate(DatabaseRow database, Moment moment, String field) {
         return ImportField.requireComplete(database, catalog)
                 .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
+                .thenApply(reply -> ignoresName(reply, moment) ? new HistoryReply.NoSuchPoint() : reply)
                 .thenCompose(reply -> switch (reply) {
+                    case HistoryReply.NoSuchPoint none ->
+                        CompletableFuture.failedStage(noSuchPoint(database, moment, field));
                     case HistoryReply.Located located -> CompletableFuture.completedStage(located.source());
                     case HistoryReply.Outside window ->
                         CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
                     default -> CompletableFuture.failedStage(refusal(database, reply));
                 });
+    }
+
+    /** The actor of an earlier release takes a moment with a name for the present. */
+    private static boolean ignoresName(HistoryReply reply, Moment moment) {
+        return moment.point().isPresent()
+                && reply instanceof HistoryReply.Located located
+                && located.source().pointLsn().isEmpty();
+    }
+
+    private static ApiError noSuchPoint(DatabaseRow database, Moment moment, String field) {
+        return ApiError.badField(
+                field,
+                "\"%s\" has no restore point \"%s\": field \"%s\" %s"
+                        .formatted(database.spec().name(), moment.point().orElse(""), field, Moments.RULE));
     }
 
     /** Returns the error for a reply that lacks what was asked for. */
@@ -103,7 +120,9 @@ final class Sources {
     /** Returns the moment as answers and the event log show it. */
     static Operation.From shown(Source source, Moment moment) {
         return new Operation.From(
-                source.databaseName(), source.at(), moment.lsn().map(Lsn::toString));
+                source.databaseName(),
+                source.at(),
+                moment.lsn().or(source::pointLsn).map(Lsn::toString));
     }
 
     private static ApiError outside(DatabaseView database, Moment moment, String field, HistoryReply.Outside window) {

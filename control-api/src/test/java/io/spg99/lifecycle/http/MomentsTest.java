@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.storage.wal.Lsn;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +61,16 @@ class MomentsTest {
     }
 
     @Test
+    void aNameIsAnythingThatNoClientReadsAsATime() {
+        for (String name : List.of("before_migration", "Release-1.2", "p1", "nowhere", "x".repeat(63))) {
+            assertEquals(Optional.of(Moment.named(name)), Moments.parse(" " + name, NOW));
+        }
+        for (String text : List.of("NOW", "yesterday", "today-03", "PT5M", "p1d", "2h", "a/b", "a b", "x".repeat(64))) {
+            assertEquals(Optional.empty(), Moments.pointName(text), text);
+        }
+    }
+
+    @Test
     void nowIsNotATimeOfThisServersClock() {
         assertEquals(Optional.of(Moment.NOW), Moments.parse(" Now ", NOW));
     }
@@ -95,8 +105,12 @@ class MomentsTest {
                 text.replace(at, at + random.nextInt(2), letter.repeat(random.nextInt(1, 4)));
             }
             Moments.parse(text.toString(), NOW)
-                    .ifPresent(moment ->
-                            assertTrue(moment.time().isPresent() != moment.lsn().isPresent(), text::toString));
+                    .ifPresent(moment -> assertEquals(
+                            1,
+                            Stream.of(moment.time(), moment.lsn(), moment.point())
+                                    .filter(Optional::isPresent)
+                                    .count(),
+                            text::toString));
         }
     }
 }

@@ -83,6 +83,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
@@ -208,6 +209,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** See {@link Histories#show}. */
     public record ShowHistory(Optional<Lsn> before, int limit, ActorRef<HistoryReply> replyTo)
+            implements HistoryRequest, LifecycleMessage {}
+
+    /** See {@link Histories#points}. */
+    public record Points(PointRequest request, ActorRef<HistoryReply> replyTo)
             implements HistoryRequest, LifecycleMessage {}
 
     /** See {@link Histories#restore}. */
@@ -554,6 +559,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
             case Locate locate -> answer(locate.replyTo(), new HistoryReply.NotFound());
+            case Points points -> answer(points.replyTo(), new HistoryReply.NotFound());
             case ShowHistory show -> answer(show.replyTo(), new HistoryReply.NotFound());
             case Restore restore -> answer(restore.replyTo(), new DatabaseReply.NotFound());
             case Inspected inspected -> runNow(() -> status.onInspected(nothing, inspected));
@@ -597,6 +603,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));
             case Delete delete -> perform(database, removal.onDelete(database, delete));
             case Locate locate -> runNow(() -> questions.onLocate(database, locate));
+            case Points points -> perform(database, historyEvents.onPoints(database, points));
             case ShowHistory show -> runNow(() -> questions.onShow(database, show));
             case Restore restore -> perform(database, restoration.onRestore(database, restore));
             case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
@@ -789,6 +796,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
             case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
                 perform(database, historyEvents.onElapsed(database, timer));
+            case POINT_PAUSE, POINT_ANSWER -> perform(database, historyEvents.onElapsed(database, timer));
             case TELL_WAKE -> runNow(() -> projection.publish(database));
             case PROJECT -> runNow(() -> projection.project(database));
         };

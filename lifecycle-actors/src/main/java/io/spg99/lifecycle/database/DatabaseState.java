@@ -24,6 +24,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
@@ -80,7 +82,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
      * @param lastUsed as of the last event that records it
      * @param scale empty until a profile is first chosen or changed
      * @param known what is known of the timeline; empty until its first report
-     * @param past empty for a database that began empty and has had one timeline
+     * @param past empty for a database that began empty and has had one timeline and no restore point
      */
     record Existing(
             Lifecycle lifecycle,
@@ -432,6 +434,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case RestoreFailed e -> database.restoreFailed(e.reason());
             case TimelineReplaced e -> database.replaced(e);
             case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));
+            case RestorePointSet e -> database.with(database.timelines().withPoint(e.point()));
+            case RestorePointRemoved e -> database.with(database.timelines().withoutPoint(e.timelineId()));
             case DeletionStarted e -> database;
             case DatabaseDeleted e -> database;
         };

@@ -2,8 +2,10 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Port: the histories of the databases, by database id. A stage fails if the actor cannot be reached in time. */
@@ -25,4 +27,12 @@ public interface Histories {
      * takes long, with a view that says {@code restoring}. A restore that fails is a conflict, and changes nothing.
      */
     CompletionStage<DatabaseReply> restore(String databaseId, Copy from);
+
+    /**
+     * Answers with the restore points that the request concerns. It does not wake the database. A creation is answered
+     * when the point is ready or, if that takes long, with a point that is still being created.
+     */
+    default CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
+        return CompletableFuture.completedStage(new HistoryReply.Conflict("this platform keeps no restore points"));
+    }
 }

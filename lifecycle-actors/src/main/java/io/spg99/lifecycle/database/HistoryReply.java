@@ -2,8 +2,10 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
 import java.time.Instant;
+import java.util.List;
 
 /** What a Database actor answers to a question about its history. */
 public sealed interface HistoryReply extends LifecycleMessage {
@@ -11,6 +13,14 @@ public sealed interface HistoryReply extends LifecycleMessage {
     record Located(Source source) implements HistoryReply {}
 
     record Shown(History history) implements HistoryReply {}
+
+    record Points(List<RestorePointView> points) implements HistoryReply {
+        public Points {
+            points = List.copyOf(points);
+        }
+    }
+
+    record NoSuchPoint() implements HistoryReply {}
 
     /** The moment is not in the window, whose ends the other fields give. */
     record Outside(Instant earliest, String earliestLsn, Instant latest, String latestLsn) implements HistoryReply {}

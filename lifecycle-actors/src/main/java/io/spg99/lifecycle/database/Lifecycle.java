@@ -21,6 +21,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
@@ -83,6 +85,8 @@ public enum Lifecycle {
             new Row(STOPPED, RestoreStarted.class, STOPPED),
             new Row(STOPPED, RestoreFailed.class, STOPPED),
             new Row(STOPPED, FormerTimelineDeleted.class, STOPPED),
+            new Row(STOPPED, RestorePointSet.class, STOPPED),
+            new Row(STOPPED, RestorePointRemoved.class, STOPPED),
             new Row(STOPPED, TimelineReplaced.class, CREATING),
             new Row(STOPPED, DeletionStarted.class, DELETING),
             new Row(BOOTING, GenerationStarting.class, BOOTING),
@@ -97,6 +101,8 @@ public enum Lifecycle {
             new Row(BOOTING, RestoreStarted.class, BOOTING),
             new Row(BOOTING, RestoreFailed.class, BOOTING),
             new Row(BOOTING, FormerTimelineDeleted.class, BOOTING),
+            new Row(BOOTING, RestorePointSet.class, BOOTING),
+            new Row(BOOTING, RestorePointRemoved.class, BOOTING),
             new Row(BOOTING, DeletionStarted.class, DELETING),
             new Row(READY, StoppingStarted.class, STOPPING),
             new Row(READY, GenerationEnded.class, STOPPED),
@@ -118,6 +124,8 @@ public enum Lifecycle {
             new Row(READY, RestoreStarted.class, READY),
             new Row(READY, RestoreFailed.class, READY),
             new Row(READY, FormerTimelineDeleted.class, READY),
+            new Row(READY, RestorePointSet.class, READY),
+            new Row(READY, RestorePointRemoved.class, READY),
             new Row(READY, DeletionStarted.class, DELETING),
             new Row(STOPPING, GenerationEnded.class, STOPPED),
             new Row(STOPPING, TunablesChanged.class, STOPPING),
@@ -126,6 +134,8 @@ public enum Lifecycle {
             new Row(STOPPING, RestoreStarted.class, STOPPING),
             new Row(STOPPING, RestoreFailed.class, STOPPING),
             new Row(STOPPING, FormerTimelineDeleted.class, STOPPING),
+            new Row(STOPPING, RestorePointSet.class, STOPPING),
+            new Row(STOPPING, RestorePointRemoved.class, STOPPING),
             new Row(STOPPING, DeletionStarted.class, DELETING),
             new Row(ERROR, GenerationStarting.class, BOOTING),
             new Row(ERROR, TunablesChanged.class, ERROR),
@@ -135,6 +145,8 @@ public enum Lifecycle {
             new Row(ERROR, RestoreStarted.class, ERROR),
             new Row(ERROR, RestoreFailed.class, ERROR),
             new Row(ERROR, FormerTimelineDeleted.class, ERROR),
+            new Row(ERROR, RestorePointSet.class, ERROR),
+            new Row(ERROR, RestorePointRemoved.class, ERROR),
             new Row(ERROR, TimelineReplaced.class, CREATING),
             new Row(ERROR, DeletionStarted.class, DELETING),
             new Row(DELETING, DatabaseDeleted.class, DELETED));

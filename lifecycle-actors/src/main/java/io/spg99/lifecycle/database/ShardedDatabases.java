@@ -7,6 +7,7 @@ import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
@@ -171,6 +172,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
         return sharding.entityRefFor(Database.KEY, databaseId)
                 .ask(replyTo -> new Database.ShowHistory(before, limit, replyTo), createTimeout);
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
+        return sharding.entityRefFor(Database.KEY, databaseId)
+                .ask(replyTo -> new Database.Points(request, replyTo), createTimeout);
     }
 
     @Override

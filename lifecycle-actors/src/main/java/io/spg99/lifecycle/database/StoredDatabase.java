@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param timelines the current one, and the former ones that its history still uses
  * @param knownEnd object storage should have the WAL at least up to here
  * @param contents what object storage should have of each timeline that has a base, the current one first
- * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores
+ * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores and
+ *     of restore points
  */
 public record StoredDatabase(
         Optional<Base> base,
@@ -84,17 +85,21 @@ public record StoredDatabase(
                         .map(base -> stored(base, archived, known.snapshotEnd().orElse(Lsn.ZERO))),
                 database.timelines().former().reversed().stream()
                         .map(one -> stored(one.base().toBase(), one.end(), Lsn.ZERO)));
+        Stream<StoredTimeline> points = database.timelines().points().stream()
+                .flatMap(point -> point.source().stream())
+                .map(point -> stored(point.base().toBase(), point.limit(), point.limit()));
         return new StoredDatabase(
                 database.begin(),
                 Stream.concat(Stream.of(database.spec().timeline()), former).toList(),
                 knownEnd,
                 database.lifecycle() == Lifecycle.DELETING,
-                contents.toList(),
+                Stream.concat(contents, points).toList(),
                 pending(database));
     }
 
     private static List<TimelineId> pending(Existing database) {
         List<String> ids = new ArrayList<>(database.timelines().abandoned());
+        database.timelines().points().forEach(point -> ids.add(point.timelineId()));
         database.timelines().restoring().ifPresent(restore -> {
             ids.add(restore.timelineId());
             ids.add(restore.from().source().base().timelineId());

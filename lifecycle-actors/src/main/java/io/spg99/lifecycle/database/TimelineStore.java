@@ -6,6 +6,7 @@ import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +25,11 @@ public interface TimelineStore {
     /** Returns the logins with which a sealed timeline begins, or empty if its seal has not stored them. */
     default CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {
         return CompletableFuture.completedStage(Optional.empty());
+    }
+
+    /** Returns for each restore point the size of its layers that the current timeline's newest snapshot lacks. */
+    default CompletionStage<Map<TimelineId, Long>> pointBytes(TimelineId current, List<TimelineId> points) {
+        return CompletableFuture.completedStage(Map.of());
     }
 
     /** Removes all that belongs to this timeline alone; repeating it is harmless. */

@@ -1,32 +1,38 @@
 package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.BroughtBack;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The persistent facts about a database's timelines, if it is a branch, was restored or was recovered.
+ * The persistent facts about a database's timelines, if it is a branch, has a restore point, or was restored
+ * or recovered.
  *
  * @param firstGeneration the first number of the current timeline
  * @param recovery the number of the platform's last recovery when the current timeline began
  * @param replacedAt when the current timeline replaced the one before it
  * @param branchedAt of a branch: the parent's moment at which it was made or last reset, if its time is known
  * @param former those that restores have left and that are still in the history, oldest first
- * @param abandoned the ids of the timelines of failed restores, until their objects are deleted
+ * @param abandoned the ids of the timelines of failed restores and removed points, until their objects are deleted
  * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
+ * @param points the restore points, in the order of their creation
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Timelines(
@@ -38,7 +44,10 @@ public record Timelines(
         Optional<RestoreStarted> restoring,
         List<Former> former,
         List<String> abandoned,
-        Optional<BroughtBack> broughtBackByBranch) {
+        Optional<BroughtBack> broughtBackByBranch,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<RestorePoint> points) {
 
     static final Timelines INITIAL = new Timelines(
             TimelineBase.CREATION + 1,
@@ -58,6 +67,30 @@ public record Timelines(
     public Timelines {
         former = List.copyOf(former);
         abandoned = List.copyOf(abandoned);
+        points = List.copyOf(points);
+    }
+
+    public Timelines(
+            int firstGeneration,
+            int recovery,
+            Optional<Instant> replacedAt,
+            Optional<Instant> branchedAt,
+            Optional<Lsn> branchedLsn,
+            Optional<RestoreStarted> restoring,
+            List<Former> former,
+            List<String> abandoned,
+            Optional<BroughtBack> broughtBackByBranch) {
+        this(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                restoring,
+                former,
+                abandoned,
+                broughtBackByBranch,
+                List.of());
     }
 
     Timelines begun(TimelineBegun event) {
@@ -70,7 +103,8 @@ public record Timelines(
                 restoring,
                 former,
                 abandoned,
-                event.broughtBack());
+                event.broughtBack(),
+                points);
     }
 
     Timelines restoring(RestoreStarted restore) {
@@ -83,7 +117,8 @@ public record Timelines(
                 Optional.of(restore),
                 former,
                 abandoned,
-                broughtBackByBranch);
+                broughtBackByBranch,
+                points);
     }
 
     Timelines restoreFailed() {
@@ -98,7 +133,8 @@ public record Timelines(
                 Optional.empty(),
                 former,
                 all,
-                broughtBackByBranch);
+                broughtBackByBranch,
+                points);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -112,7 +148,8 @@ public record Timelines(
                 Optional.empty(),
                 Stream.concat(former.stream(), Stream.of(left)).toList(),
                 abandoned,
-                Optional.empty());
+                Optional.empty(),
+                points);
     }
 
     Timelines without(String timelineId) {
@@ -128,7 +165,52 @@ public record Timelines(
                 restoring,
                 rest,
                 abandoned.stream().filter(id -> !id.equals(timelineId)).toList(),
-                broughtBackByBranch);
+                broughtBackByBranch,
+                points);
+    }
+
+    Timelines withPoint(RestorePoint point) {
+        return withPoints(
+                Stream.concat(pointsExcept(point.timelineId()), Stream.of(point))
+                        .sorted(Comparator.comparing(RestorePoint::createdAt))
+                        .toList(),
+                abandoned);
+    }
+
+    Timelines withoutPoint(String timelineId) {
+        return withPoints(
+                pointsExcept(timelineId).toList(),
+                Stream.concat(abandoned.stream(), Stream.of(timelineId)).toList());
+    }
+
+    private Stream<RestorePoint> pointsExcept(String timelineId) {
+        return points.stream().filter(point -> !point.timelineId().equals(timelineId));
+    }
+
+    private Timelines withPoints(List<RestorePoint> kept, List<String> toDelete) {
+        return new Timelines(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                restoring,
+                former,
+                toDelete,
+                broughtBackByBranch,
+                kept);
+    }
+
+    /** Returns the restore point with this name, unless it has expired. */
+    public Optional<RestorePoint> point(String name, Instant now) {
+        return points.stream()
+                .filter(point -> point.name().equals(name) && !point.hasExpired(now))
+                .findFirst();
+    }
+
+    /** Returns the oldest restore point whose seal has not ended. */
+    public Optional<RestorePoint> unsealedPoint() {
+        return points.stream().filter(point -> point.kept().isEmpty()).findFirst();
     }
 
     /** Returns what came back with the current timeline, for as long as the one before it is in the history. */

@@ -36,7 +36,7 @@ public record Operation(
     /** @param setting its field in the API, like {@code idle_timeout} */
     public record Change(String setting, String from, String to) {}
 
-    /** A moment of the database with this name. It has either a time or an LSN. */
+    /** A moment of the database with this name. It has a time, an LSN, or both for a restore point. */
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
     public record From(String database, Optional<Instant> at, Optional<String> atLsn) {}
 

@@ -77,6 +77,15 @@ class GoldenEventsTest {
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");
     }
 
+    @Test
+    void theStateOfADatabaseThatIsRestoredToAPointIsRead() throws Exception {
+        DatabaseState state = DatabaseState.transition(
+                LifecycleTest.in(Lifecycle.STOPPED), new DatabaseEvent.RestorePointSet(Samples.POINT, Samples.AT));
+        Copy from = new Copy(Samples.POINT.source().orElseThrow(), true);
+
+        check(DatabaseState.transition(state, new RestoreStarted("1".repeat(32), from, Samples.AT)), ".point");
+    }
+
     private static void check(Object value, String variant) throws Exception {
         SerializerWithStringManifest serializer = (SerializerWithStringManifest) SERIALIZATION.findSerializerFor(value);
         String manifest = serializer.manifest(value);

@@ -22,6 +22,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffPostponed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.HandoffStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.SizeChanged;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
@@ -40,6 +42,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
@@ -95,6 +98,14 @@ public final class Samples {
                     123,
                     Optional.of(AT)));
 
+    static final RestorePoint POINT = new RestorePoint(
+            "before_migration",
+            RESTORED.timeline().timeline().value(),
+            SOURCE,
+            AT,
+            Optional.of(AT),
+            Optional.of(new RestorePoint.Kept(StoredBase.of(RESTORED), Lsn.parse("0/4000000"), Optional.of(AT), 789)));
+
     /** Every kind of event, each once. */
     static final List<DatabaseEvent> EVENTS = List.of(
             new DatabaseCreated(spec("db1"), AT),
@@ -146,6 +157,8 @@ public final class Samples {
                     MEASURES,
                     AT),
             new FormerTimelineDeleted(TIMELINE.value(), AT),
+            new RestorePointSet(POINT, AT),
+            new RestorePointRemoved(POINT.timelineId(), AT),
             new DeletionStarted(AT),
             new DatabaseDeleted(AT));
 

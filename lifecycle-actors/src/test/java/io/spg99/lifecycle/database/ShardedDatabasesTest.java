@@ -15,7 +15,9 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.History;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.HistoryCommand;
@@ -150,6 +152,13 @@ class ShardedDatabasesTest {
         for (Object message : List.of(
                 new Database.Locate(Moment.at(Samples.AT), asker),
                 new Database.Locate(Moment.NOW, asker),
+                new Database.Locate(Moment.named("v1"), asker),
+                new Database.Points(new PointRequest.Create("v1", Samples.SOURCE, Optional.of(Samples.AT)), asker),
+                new Database.Points(new PointRequest.Show(Optional.empty()), asker),
+                new Database.Points(new PointRequest.SetExpiry("v1", Optional.empty()), asker),
+                new Database.Points(new PointRequest.Delete("v1"), asker),
+                new HistoryReply.Points(List.of(RestorePointView.of(Samples.POINT, Optional.of(1L)))),
+                new HistoryReply.NoSuchPoint(),
                 new Database.ShowHistory(Optional.of(lsn), 5, asker),
                 new Database.Restore(copy, KIT.<DatabaseReply>createTestProbe().getRef()),
                 new NodeState(

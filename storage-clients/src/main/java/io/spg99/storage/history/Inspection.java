@@ -7,8 +7,8 @@ import java.util.Locale;
 /**
  * A request to check the objects of one database.
  *
- * @param timelines the current one first, and then the former ones. The list is empty for the system database, whose
- *     timeline is not in the journal
+ * @param timelines the current one first, then the former ones, then those of restore points. The list is empty for
+ *     the system database, whose timeline is not in the journal
  */
 public record Inspection(Mode mode, TimelineOwner owner, List<StoredTimeline> timelines) {
 

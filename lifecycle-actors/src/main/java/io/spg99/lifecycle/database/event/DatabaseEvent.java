@@ -7,6 +7,7 @@ import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -30,6 +31,7 @@ import java.util.Optional;
  *     HandoffPostponed, HandoffAbandoned, HandoffFailed       before WriterStopping: the writer serves on
  * RestoreStarted TimelineReplaced TimelineCreated             a restore; a recovery has no RestoreStarted
  *     RestoreFailed, FormerTimelineDeleted
+ * RestorePointSet+ RestorePointRemoved FormerTimelineDeleted  a restore point
  * TimelineMeasured                                            positions and sizes, for people
  * DeletionStarted  DatabaseDeleted                            the end
  * </pre>
@@ -217,6 +219,12 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
 
     /** A former timeline that had left the retention window, or the timeline of a failed restore, is gone. */
     record FormerTimelineDeleted(String timelineId, Instant at) implements DatabaseEvent {}
+
+    /** A restore point was requested, was sealed, or has another expiry. */
+    record RestorePointSet(RestorePoint point, Instant at) implements DatabaseEvent {}
+
+    /** The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. */
+    record RestorePointRemoved(String timelineId, Instant at) implements DatabaseEvent {}
 
     record DeletionStarted(Instant at) implements DatabaseEvent {}
 

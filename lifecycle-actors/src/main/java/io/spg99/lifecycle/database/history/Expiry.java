@@ -71,11 +71,12 @@ public final class Expiry {
         return new HistoryPlan(database, storage.known(database));
     }
 
-    /** Starts what is due, and sets the timer for the rest. A restore in progress keeps the moment that it needs. */
+    /** Starts what is due, and sets the timer for the rest. A seal in progress keeps the moment that it needs. */
     void proceed(Existing database) {
         HistoryPlan plan = plan(database);
         Instant now = actor.now();
         boolean may = database.lifecycle() != Lifecycle.CREATING
+                && database.timelines().unsealedPoint().isEmpty()
                 && !TimelineFacts.isBeingReplaced(database, actor.services());
         Optional<Instant> former =
                 plan.formerDueAt().filter(due -> may && !deletingFormer).map(due -> later(due, formerPause));
@@ -86,7 +87,7 @@ public final class Expiry {
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
             trim(plan, now);
         }
-        Stream.of(plan.expiresAt(), former, trim)
+        Stream.of(plan.expiresAt(), plan.firstPointExpiry(), former, trim)
                 .flatMap(Optional::stream)
                 .filter(due -> due.isAfter(now))
                 .min(Comparator.naturalOrder())
@@ -135,7 +136,7 @@ public final class Expiry {
         return projection.onMeasured(database);
     }
 
-    /** No Safekeeper has had the timeline of a failed restore. */
+    /** No Safekeeper has had the timeline of a failed restore, or of a restore point. */
     private void deleteFormer(HistoryPlan plan) {
         deletingFormer = true;
         Optional<TimelineId> abandoned = plan.abandoned();

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage;
@@ -23,6 +24,7 @@ public final class HistoryEventHandler {
     private final Archiving archiving;
     private final Restoration restoration;
     private final Expiry expiry;
+    private final RestorePoints points;
 
     public HistoryEventHandler(
             DatabaseContext actor, Stopping stopping, Archiving archiving, Restoration restoration, Expiry expiry) {
@@ -31,11 +33,16 @@ public final class HistoryEventHandler {
         this.archiving = archiving;
         this.restoration = restoration;
         this.expiry = expiry;
+        this.points = new RestorePoints(actor);
     }
 
     /** Lets the parts look at the state after the current message. */
     public void proceedLater() {
         actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
+    }
+
+    public Step.Go onPoints(Existing database, Database.Points command) {
+        return points.onRequest(database, command.request(), command.replyTo());
     }
 
     public Step.Go onEvent(Existing database, HistoryEvent event) {
@@ -50,6 +57,7 @@ public final class HistoryEventHandler {
             case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
+            case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);
             case HistoryEvent.BuildsListed listed -> restoration.onBuildsListed(database, listed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
@@ -62,7 +70,7 @@ public final class HistoryEventHandler {
         if (stopping.isLeaving()) {
             return database.isAsleep() ? Step.NOTHING : archiving.proceed(database, false);
         }
-        Optional<Step.Go> deletion = expiry.deleteIfExpired(database);
+        Optional<Step.Go> deletion = expiry.deleteIfExpired(database).or(() -> points.proceed(database));
         if (deletion.isPresent()) {
             return deletion.get();
         }
@@ -90,13 +98,15 @@ public final class HistoryEventHandler {
                 Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
             case RESTORE_DEADLINE -> restoration.onDeadline(database);
             case RESTORE_ANSWER -> Step.act(() -> restoration.answer(database));
+            case POINT_ANSWER -> Step.act(() -> points.answerCreators(database));
             default -> Step.NOTHING; // The other timers only end a wait.
         };
     }
 
-    /** The next incarnation of the actor continues a restore. */
+    /** The next incarnation of the actor continues a restore, and the seals of restore points. */
     public void onLeave(Existing database) {
         restoration.answer(database);
+        points.answerCreators(database);
         archiving.flush(database);
     }
 
@@ -108,6 +118,7 @@ public final class HistoryEventHandler {
     private void onDeleting(Existing database) {
         archiving.forget();
         archiving.giveUp(database);
+        points.answerCreators(database);
         restoration.answer(new DatabaseReply.Conflict("the database is being deleted"));
     }
 }

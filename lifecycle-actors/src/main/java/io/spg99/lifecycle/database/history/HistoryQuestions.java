@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.RestorePoint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -60,6 +61,10 @@ public final class HistoryQuestions {
 
     /** Such a moment can be restored even while the Safekeepers are away. */
     private boolean isArchived(Existing database, Moment moment) {
+        if (moment.point().isPresent()) {
+            // A restore that followed the answer would be refused while the recovery runs.
+            return !TimelineFacts.needsRecovery(database, actor.services());
+        }
         Measures known = storage.known(database);
         Instant archivedAt = Window.archivedAt(database, known);
         // An LSN is too old if a commit follows it that has left the window, so the archive must have all of those.
@@ -76,6 +81,10 @@ public final class HistoryQuestions {
 
     private void answer(Existing database, Database.Locate locate, Instant asked) {
         Moment moment = locate.moment();
+        if (moment.point().isPresent()) {
+            actor.answer(locate.replyTo(), locatePoint(database, moment.point().get()));
+            return;
+        }
         Window window = Window.of(database, storage.known(database), asked, asked);
         boolean mayBeInside = window.find(database.spec(), moment).isPresent();
         if (mayBeInside && moment.lsn().map(window::isEnd).orElse(true)) {
@@ -87,6 +96,18 @@ public final class HistoryQuestions {
                 .thenApply(narrowed -> locate(database, narrowed, moment))
                 .exceptionally(failure -> mayBeInside ? unreadable(failure) : window.outside())
                 .thenAccept(reply -> actor.answer(locate.replyTo(), reply));
+    }
+
+    private HistoryReply locatePoint(Existing database, String name) {
+        Optional<RestorePoint> point = database.timelines().point(name, actor.now());
+        if (point.isEmpty()) {
+            return new HistoryReply.NoSuchPoint();
+        }
+        return point.get()
+                .source()
+                .<HistoryReply>map(HistoryReply.Located::new)
+                .orElseGet(() -> new HistoryReply.Unavailable(
+                        "the restore point \"" + name + "\" is still being created: try again in a moment"));
     }
 
     private static HistoryReply unreadable(Throwable failure) {

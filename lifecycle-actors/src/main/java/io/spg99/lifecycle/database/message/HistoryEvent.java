@@ -27,6 +27,8 @@ public sealed interface HistoryEvent {
 
     record SealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
+    record PointSealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
+
     record Collected(
             TimelineId timeline, Instant keptFrom, Duration retention, Lsn snapshotEnd, Outcome<Retained> outcome)
             implements HistoryEvent {}

@@ -42,7 +42,11 @@ public enum Timer {
     RESTORE_DEADLINE,
     /** The caller of a restore is answered although the restore goes on. */
     RESTORE_ANSWER,
-    /** Old history, or the whole database, has expired. */
+    /** The failed seal of a restore point is due again. */
+    POINT_PAUSE,
+    /** The callers that wait for restore points are answered, although the seals go on. */
+    POINT_ANSWER,
+    /** Old history, a restore point, or the whole database, has expired. */
     EXPIRY,
     /** A failed write to the catalog is due again. */
     PROJECT

@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -163,13 +164,15 @@ public final class Creation {
         Measures measures = SealPlans.measures(sealed, now)
                 .with(new Measures.Live(
                         sealed.storedBytes(), sealed.sharedBytes().orElse(0L)));
+        Lsn cut =
+                database.spec().from().map(from -> from.source().lsnOf(sealed)).orElse(sealed.cut());
         return Step.go(
-                "branched at " + sealed.cut(),
+                "branched at " + cut,
                 this::onBaseMade,
                 new TimelineBegun(
                         sealed.base().timeline().value(),
                         actor.services().recovery(),
-                        Optional.of(sealed.cut()),
+                        Optional.of(cut),
                         at,
                         measures,
                         now,

@@ -183,6 +183,7 @@ public final class Removal {
         Set<TimelineId> all = new LinkedHashSet<>();
         database.timelines().restoring().ifPresent(restore -> all.add(new TimelineId(restore.timelineId())));
         database.timelines().abandoned().forEach(id -> all.add(new TimelineId(id)));
+        database.timelines().points().forEach(point -> all.add(point.timeline()));
         if (database.timelines().recovery() < actor.services().recovery()) {
             all.add(Timelines.afterRecovery(current, actor.services().recovery()));
         }

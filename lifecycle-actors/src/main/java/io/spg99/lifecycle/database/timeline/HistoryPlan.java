@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -91,9 +92,16 @@ public record HistoryPlan(Existing database, Measures known) {
         return known.trim().filter(trim -> trim.timelineId().equals(timelineId));
     }
 
-    /** Returns the first time at which something expires. */
+    public Optional<Instant> firstPointExpiry() {
+        return database.timelines().points().stream()
+                .flatMap(point -> point.expiresAt().stream())
+                .min(Comparator.naturalOrder());
+    }
+
+    /** Returns the first time at which something expires, or a restore point is to be sealed. */
     public Optional<Instant> nextExpiry() {
-        return Stream.of(expiresAt(), formerDueAt(), trimDueAt())
+        Optional<Instant> seal = database.timelines().unsealedPoint().map(RestorePoint::createdAt);
+        return Stream.of(expiresAt(), formerDueAt(), trimDueAt(), firstPointExpiry(), seal)
                 .flatMap(Optional::stream)
                 .min(Comparator.naturalOrder());
     }
@@ -105,7 +113,11 @@ public record HistoryPlan(Existing database, Measures known) {
                         .map(Measures.Trim::storedBytes)
                         .orElse(one.storedBytes()))
                 .sum();
-        return known.storedBytes().map(own -> own + Math.max(former, inheritedBytes()));
+        long points = database.timelines().points().stream()
+                .flatMap(point -> point.kept().stream())
+                .mapToLong(RestorePoint.Kept::ownBytes)
+                .sum();
+        return known.storedBytes().map(own -> own + Math.max(former + points, inheritedBytes()));
     }
 
     /** Returns the part of {@link #storedBytes} that the current state does not need. */

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.SealRequest;
@@ -39,6 +40,10 @@ public final class SealPlans {
 
     public static SealRequest branch(Existing database, TimelineId timeline, Copy from) {
         return copy(database, timeline, from, Lsn.ZERO);
+    }
+
+    public static SealRequest point(Existing database, RestorePoint point) {
+        return copy(database, point.timeline(), new Copy(point.from(), true), Lsn.ZERO);
     }
 
     public static SealRequest restore(Existing database, Measures known, RestoreStarted restore) {
@@ -137,7 +142,7 @@ public final class SealPlans {
                 from.map(Source::databaseId).orElse(database.databaseId()),
                 from.map(Source::databaseName).orElse(database.name()),
                 from.flatMap(Source::at).or(sealed::lastCommitAt),
-                sealed.cut(),
+                from.map(source -> source.lsnOf(sealed)).orElse(sealed.cut()),
                 made.broughtBack().map(BroughtBack::preparedTransactions).orElse(List.of()),
                 made.broughtBack());
     }

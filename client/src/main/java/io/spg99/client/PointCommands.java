@@ -1,0 +1,112 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** {@code spg99 point …}: the restore points of a database. */
+final class PointCommands {
+
+    private static final String ARGUMENTS = "TENANT/DB NAME";
+    private static final String EXAMPLE = "acme/shop before_migration";
+    private static final String EXPIRES = "Delete the point at this time, after this long, or never";
+
+    private PointCommands() {}
+
+    static List<Command> all() {
+        return List.of(
+                Watch.always(Command.of(
+                                        "point create",
+                                        ARGUMENTS,
+                                        "Name a moment of a database, and keep it beyond the history.",
+                                        PointCommands::create)
+                                .option("--at MOMENT", "The moment: " + BranchCommands.MOMENT + " (default: now).")
+                                .option("--expires TIME", EXPIRES + " (default: never)."))
+                        .examples(EXAMPLE, "acme/shop release-1.2 --at '10 minutes ago' --expires 90d"),
+                Command.of(
+                                "point list",
+                                "TENANT/DB",
+                                "List the restore points of a database, and what they cost.",
+                                PointCommands::list)
+                        .examples("acme/shop"),
+                Command.of("point set", ARGUMENTS, "Change when a restore point expires.", PointCommands::set)
+                        .option("--expires TIME", EXPIRES + ".")
+                        .examples(EXAMPLE + " --expires 30d"),
+                Command.of("point delete", ARGUMENTS, "Delete a restore point.", PointCommands::delete)
+                        .option("-y, --yes", "Do not ask for confirmation.")
+                        .examples(EXAMPLE));
+    }
+
+    private static void create(Call call) {
+        Json body = Json.object()
+                .with("name", call.argument(1))
+                .with("at", Moment.of(call).value());
+        call.value("--expires").ifPresent(text -> body.with("expires_at", DatabaseCommands.expiry(call, text)));
+        Json point = call.api().post(listPath(call), body);
+        String name = point.get("name").text();
+        if (!isReady(point)) {
+            point = Watch.until(
+                            call,
+                            name,
+                            point,
+                            () -> call.api().find(path(call)),
+                            now -> now.map(PointCommands::isReady).orElse(true))
+                    .orElseThrow(() -> Failure.failed(
+                            "the restore point %s was deleted or could not be created; the server's log has the cause"
+                                    .formatted(name)));
+        }
+        call.caller()
+                .say("Created the restore point. 'spg99 db restore %s --at %s' returns to it."
+                        .formatted(call.database(), name));
+        call.output().one(point);
+    }
+
+    private static boolean isReady(Json point) {
+        return point.get("state").text().equals("ready");
+    }
+
+    private static void list(Call call) {
+        List<Json> points = call.api().get(listPath(call)).get("items").items();
+        call.output()
+                .list(
+                        points,
+                        "NAME=name",
+                        "STATE=state",
+                        "AT=at",
+                        "LSN=lsn",
+                        "EXPIRES=expires_at",
+                        "STORAGE=stored_bytes");
+        if (points.isEmpty()) {
+            call.caller().say("%s has no restore point.".formatted(call.database()));
+        }
+    }
+
+    private static void set(Call call) {
+        String text = call.value("--expires")
+                .orElseThrow(() -> Failure.wrongCall("give --expires with a time, a duration like 30d, or never"));
+        call.output()
+                .one(call.api()
+                        .call(
+                                "PATCH",
+                                path(call),
+                                Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
+    }
+
+    private static void delete(Call call) {
+        call.confirm("Delete the restore point %s of %s on %s? Its moment is lost once it is outside the history."
+                .formatted(
+                        call.argument(1), call.database(), call.api().server().url()));
+        Json point = call.api().call("DELETE", path(call), Json.NULL);
+        call.caller()
+                .say("Deleted the restore point %s.".formatted(point.get("name").text()));
+        if (!call.output().isTable()) {
+            call.output().one(point);
+        }
+    }
+
+    private static String listPath(Call call) {
+        return call.database().path() + "/restore-points";
+    }
+
+    private static String path(Call call) {
+        return listPath(call) + Api.path(call.argument(1));
+    }
+}

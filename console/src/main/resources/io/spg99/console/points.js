@@ -1,0 +1,139 @@
+// Lists, creates, changes and deletes the restore points of a database.
+
+import { html, nothing } from 'lit-html';
+import { get, patch, pathOf, post, remove, serverTime } from './api.js';
+import { moment, size } from './format.js';
+import { momentView } from './history-texts.js';
+import { localText, parseExpiry } from './moments.js';
+import { may } from './rights.js';
+import { ask, Refusal, update, why } from './ui.js';
+import { t } from './words.js';
+
+/** @typedef {import('./moments.js').Moment} Moment */
+/** @typedef {{name: string, state: string, at: string | null, expires_at: string | null, stored_bytes: number | null}} Point */
+
+export class RestorePoints {
+  /** @param {import('./types.js').Host} host */
+  constructor(host) {
+    this.path = `${pathOf(host)}/restore-points`;
+    /** @type {Point[] | undefined} */
+    this.points = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.requests = 0;
+  }
+
+  async load() {
+    const mine = ++this.requests;
+    const { items = this.points, problem } = await get(this.path).catch((error) => ({ problem: error }));
+    if (mine === this.requests) {
+      this.points = items;
+      this.problem = problem;
+      update();
+    }
+  }
+
+  /** Whether the list can change although the database does not. */
+  isUnsettled() {
+    return !!this.problem || !!this.points?.some(({ state }) => state !== 'ready');
+  }
+
+  /** @param {string} typed @returns {(Moment & {text: string}) | undefined} the moment of the point with this name */
+  named(typed) {
+    const point = this.points?.find(({ name, state }) => name === typed.trim() && state === 'ready');
+    return point && { at: point.name, text: t('point_named', point) + (point.at ? `, ${localText(Date.parse(point.at))}` : '') };
+  }
+
+  /** @param {Moment} chosen */
+  askToCreate(chosen) {
+    ask({
+      title: t('point_title'),
+      action: t('create'),
+      view: () => html`<p>${momentView(chosen)}</p>
+        <label>${t('name')}<input name="name" required maxlength="63" autocomplete="off" spellcheck="false" autofocus /><small>${t('point_name_rule')}</small></label>
+        ${expiryView(null)}`,
+      work: async (form) => {
+        await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryOf(form) });
+        await this.load();
+      },
+    });
+  }
+
+  /** @param {Point} point */
+  askForExpiry(point) {
+    ask({
+      title: t('point_named', point),
+      action: t('save'),
+      view: () => expiryView(point.expires_at),
+      work: async (form) => {
+        await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryOf(form) }, '*');
+        await this.load();
+      },
+    });
+  }
+
+  /** @param {Point} point */
+  askToDelete(point) {
+    ask({
+      title: t('point_delete_title', point),
+      action: t('delete'),
+      dangerous: true,
+      view: () => html`<p>${t('point_delete_hint')}</p>`,
+      work: async () => {
+        await remove(`${this.path}/${encodeURIComponent(point.name)}`);
+        await this.load();
+      },
+    });
+  }
+
+  /** @param {string} typed the text of the chosen moment @param {(name: string) => void} choose */
+  view(typed, choose) {
+    /** @param {Point} point */
+    const rowView = (point) => html`<li aria-current=${point.name === typed.trim()}>
+      <div><p>${point.name}</p><small>${factsText(point)}</small></div>
+      <span class="chips">
+        <button class="quiet small" ?disabled=${point.state !== 'ready'} @click=${() => choose(point.name)}>${t('point_choose')}</button>
+        ${
+          may('can_delete')
+            ? html`<button class="quiet small" @click=${() => this.askForExpiry(point)}>${t('point_expiry')}</button>
+              <button class="quiet small bad" @click=${() => this.askToDelete(point)}>${t('delete')}</button>`
+            : nothing
+        }
+      </span>
+    </li>`;
+    return html`<section class="card points">
+      <h2>${t('points')}</h2>
+      <ol class="events">${this.points?.map(rowView)}</ol>
+      ${this.points?.length === 0 ? html`<p class="hint">${t('no_points')}</p>` : nothing}
+      ${this.problem ? html`<p class="problem">${why(this.problem)}</p>` : nothing}
+    </section>`;
+  }
+}
+
+/** @param {Point} point */
+function factsText({ state, at, expires_at, stored_bytes }) {
+  return [
+    state !== 'ready' && t('point_creating'),
+    at && moment(at),
+    stored_bytes !== null && t('point_cost', { size: size(stored_bytes) }),
+    expires_at ? t('point_until', { time: moment(expires_at) }) : t('point_for_ever'),
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}
+
+/** @param {string | null} time */
+function expiryView(time) {
+  return html`<label
+    >${t('point_expiry')}<input name="expires_at" value=${time ? localText(Date.parse(time)) : ''} autocomplete="off" /><small>${t('point_expiry_hint')}</small></label
+  >`;
+}
+
+/** @param {FormData} form */
+function expiryOf(form) {
+  const expiry = parseExpiry(String(form.get('expires_at')), serverTime());
+  if (expiry === undefined) {
+    throw new Refusal(t('point_expiry_hint'));
+  }
+  return expiry?.at ?? null;
+}

@@ -1,0 +1,116 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
+import io.spg99.lifecycle.model.RestorePointView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Creates, lists, changes and deletes the restore points of a database. */
+final class RestorePointRoutes {
+
+    private static final String NAME = "name";
+    private static final String AT = "at";
+    private static final String EXPIRY = RetentionFields.EXPIRY;
+
+    private final ApiServices services;
+    private final Sources sources;
+
+    RestorePointRoutes(ApiServices services) {
+        this.services = services;
+        this.sources = new Sources(services);
+    }
+
+    List<Route> routes() {
+        String all = "/v2/tenants/{tenant}/dbs/{database}/restore-points";
+        String one = all + "/{point}";
+        return List.of(
+                Route.of(HttpMethods.GET, all, this::list),
+                Route.of(HttpMethods.POST, all, this::create)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .body(List.of(NAME, AT, EXPIRY)),
+                Route.of(
+                        HttpMethods.GET,
+                        one,
+                        request -> askOne(request, name -> new PointRequest.Show(Optional.of(name)))),
+                Route.of(HttpMethods.PATCH, one, this::change)
+                        .needs(Permission.CAN_DELETE)
+                        .body(List.of(EXPIRY)),
+                Route.of(HttpMethods.DELETE, one, request -> askOne(request, PointRequest.Delete::new))
+                        .needs(Permission.CAN_DELETE));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        return askExisting(request, new PointRequest.Show(Optional.empty()))
+                .thenApply(points -> Responses.json(StatusCodes.OK, new Page<>(points, points.size())));
+    }
+
+    private CompletionStage<HttpResponse> create(ApiRequest request) {
+        JsonBody body = request.body();
+        String name = body.value(NAME, Moments::pointName, Moments.NAME_RULE)
+                .orElseThrow(
+                        () -> ApiError.badField(NAME, "field \"name\" is missing: send one like \"before_migration\""));
+        Moment moment = FromField.moment(body, AT).orElse(Moment.NOW);
+        Optional<Instant> expiry = RetentionFields.expiry(body);
+        return DatabaseRoutes.findRow(services.catalog(), request)
+                .thenCompose(row -> sources.locate(row, moment, AT)
+                        .thenCompose(source -> create(row, new PointRequest.Create(name, source, expiry))));
+    }
+
+    private CompletionStage<HttpResponse> create(DatabaseRow row, PointRequest.Create create) {
+        return FeatureGate.require(services, "restore points")
+                .thenCompose(open -> ask(row, create))
+                .thenApply(points -> {
+                    boolean ready = points.getFirst().state().equals(RestorePointView.READY);
+                    return Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst());
+                });
+    }
+
+    private CompletionStage<HttpResponse> change(ApiRequest request) {
+        Optional<Instant> expiry = RetentionFields.expiry(request.body());
+        if (expiry.isEmpty() && !request.body().isNull(EXPIRY)) {
+            throw ApiError.badField(EXPIRY, "field \"expires_at\" is missing: send a time, a duration or null");
+        }
+        return askOne(request, name -> new PointRequest.SetExpiry(name, expiry));
+    }
+
+    private CompletionStage<HttpResponse> askOne(ApiRequest request, Function<String, PointRequest> about) {
+        String name = Moments.pointName(request.path("point"))
+                .orElseThrow(() -> ApiError.badField("point", "the name of a restore point " + Moments.NAME_RULE));
+        return askExisting(request, about.apply(name)).thenApply(points -> {
+            if (points.isEmpty()) {
+                throw ApiError.notFound(
+                        "the database has no restore point \"" + name + "\": GET …/restore-points lists its points");
+            }
+            return Responses.json(StatusCodes.OK, points.getFirst());
+        });
+    }
+
+    /** Before format 5 is in use there are no points, and the actor may run on an older node that would not answer. */
+    private CompletionStage<List<RestorePointView>> askExisting(ApiRequest request, PointRequest question) {
+        Catalog catalog = services.catalog();
+        return DatabaseRoutes.findRow(catalog, request)
+                .thenCompose(row -> catalog.requiresFormat5()
+                        .thenCompose(used -> used ? ask(row, question) : CompletableFuture.completedStage(List.of())));
+    }
+
+    private CompletionStage<List<RestorePointView>> ask(DatabaseRow row, PointRequest request) {
+        return services.histories().points(row.spec().databaseId(), request).thenApply(reply -> switch (reply) {
+            case HistoryReply.Points found -> found.points();
+            case HistoryReply.NoSuchPoint none -> List.of();
+            default -> throw Sources.refusal(row, reply);
+        });
+    }
+}

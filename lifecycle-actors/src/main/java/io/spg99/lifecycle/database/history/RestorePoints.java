@@ -1,0 +1,278 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointSet;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.message.SealResult;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.Seals;
+import io.spg99.lifecycle.model.PointRequest;
+import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.model.RestorePointView;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.wal.TimelineId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Creates, shows and removes a database's restore points. None of it wakes the database.
+ *
+ * <p>A point is persisted before its seal begins, and again with the result. Points are sealed one at a time, and an
+ * actor that recovers asks for the same seal again. {@link Expiry} deletes the timelines of removed points.
+ */
+final class RestorePoints {
+
+    /** Each of them is in the actor's state, and in the request for a verification. */
+    private static final int MOST_POINTS = 100;
+
+    private static final int MOST_ATTEMPTS = 8;
+
+    /** Together with the search for the moment, these two are shorter than the API's limit for a request. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
+
+    private static final Duration COST_LIMIT = Duration.ofSeconds(4);
+
+    private final DatabaseContext actor;
+    private final Map<TimelineId, ActorRef<HistoryReply>> creators = new HashMap<>();
+
+    private boolean sealing;
+    private int failures;
+
+    RestorePoints(DatabaseContext actor) {
+        this.actor = actor;
+    }
+
+    Step.Go onRequest(Existing database, PointRequest request, ActorRef<HistoryReply> replyTo) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return reply(replyTo, new HistoryReply.Conflict("the database is being deleted"));
+        }
+        if (database.lifecycle() == Lifecycle.CREATING && !(request instanceof PointRequest.Show)) {
+            return reply(
+                    replyTo,
+                    new HistoryReply.Unavailable("the database is being created or restored: try again in a moment"));
+        }
+        return switch (request) {
+            case PointRequest.Create create -> create(database, create, replyTo);
+            case PointRequest.Show show -> show(database, show.name(), replyTo);
+            case PointRequest.SetExpiry set ->
+                withPoint(database, set.name(), replyTo, point -> change(point.expiring(set.expiresAt()), replyTo));
+            case PointRequest.Delete delete ->
+                withPoint(database, delete.name(), replyTo, point -> delete(point, replyTo));
+        };
+    }
+
+    private Step.Go withPoint(
+            Existing database, String name, ActorRef<HistoryReply> replyTo, Function<RestorePoint, Step.Go> action) {
+        return database.timelines()
+                .point(name, actor.now())
+                .map(action)
+                .orElseGet(() -> reply(replyTo, new HistoryReply.NoSuchPoint()));
+    }
+
+    private Step.Go show(Existing database, Optional<String> name, ActorRef<HistoryReply> replyTo) {
+        if (name.isPresent()) {
+            return withPoint(
+                    database, name.get(), replyTo, point -> Step.act(() -> answer(database, List.of(point), replyTo)));
+        }
+        List<RestorePoint> all = database.timelines().points().reversed().stream()
+                .filter(point -> !point.hasExpired(actor.now()))
+                .toList();
+        return Step.act(() -> answer(database, all, replyTo));
+    }
+
+    private Step.Go change(RestorePoint changed, ActorRef<HistoryReply> replyTo) {
+        return Step.go(
+                "a restore point's expiry was changed",
+                state -> answer(state, List.of(changed), replyTo),
+                new RestorePointSet(changed, actor.now()));
+    }
+
+    private Step.Go delete(RestorePoint point, ActorRef<HistoryReply> replyTo) {
+        return remove(point, "was deleted").andThen(state -> actor.answer(replyTo, views(List.of(point), Map.of())));
+    }
+
+    private Step.Go create(Existing database, PointRequest.Create create, ActorRef<HistoryReply> replyTo) {
+        Optional<String> refusal = refusal(database, create);
+        if (refusal.isPresent()) {
+            return reply(replyTo, new HistoryReply.Conflict(refusal.get()));
+        }
+        RestorePoint point = new RestorePoint(
+                create.name(),
+                SealPlans.id(UUID.randomUUID()).value(),
+                create.from(),
+                actor.now(),
+                create.expiresAt(),
+                Optional.empty());
+        return Step.go(
+                "a restore point was requested",
+                state -> {
+                    if (creators.isEmpty()) {
+                        actor.timers().start(Timer.POINT_ANSWER, ANSWER_LIMIT);
+                    }
+                    creators.put(point.timeline(), replyTo);
+                },
+                new RestorePointSet(point, actor.now()));
+    }
+
+    private Optional<String> refusal(Existing database, PointRequest.Create create) {
+        if (database.timelines().point(create.name(), actor.now()).isPresent()) {
+            return Optional.of("the database already has a restore point named \"" + create.name()
+                    + "\": choose another name, or delete that point first");
+        }
+        if (database.timelines().points().size() >= MOST_POINTS) {
+            return Optional.of("the database has " + MOST_POINTS + " restore points, which is the limit: delete one");
+        }
+        return isInHistory(database, create.from())
+                ? Optional.empty()
+                : Optional.of("that moment has just left the database's history: choose a later one");
+    }
+
+    /** A reset that masks the database may have removed the moment since it was located. */
+    private static boolean isInHistory(Existing database, Source moment) {
+        String id = moment.base().timelineId();
+        Timelines timelines = database.timelines();
+        return database.spec().timelineId().equals(id)
+                || timelines.former().stream()
+                        .anyMatch(former -> former.base().timelineId().equals(id))
+                || timelines.points().stream()
+                        .anyMatch(point -> point.timelineId().equals(id));
+    }
+
+    /** Begins the next seal. Returns the step that removes a point, if one has expired. */
+    Optional<Step.Go> proceed(Existing database) {
+        if (database.lifecycle() == Lifecycle.CREATING) {
+            return Optional.empty();
+        }
+        if (!sealing && !actor.timers().isActive(Timer.POINT_PAUSE)) {
+            database.timelines().unsealedPoint().ifPresent(point -> seal(database, point));
+        }
+        return database.timelines().points().stream()
+                .filter(point -> point.hasExpired(actor.now()))
+                .findFirst()
+                .map(point -> remove(point, "has expired"));
+    }
+
+    private void seal(Existing database, RestorePoint point) {
+        sealing = true;
+        actor.pipe(
+                () -> Seals.make(actor, SealPlans.point(database, point), Optional.empty()),
+                outcome -> new HistoryEvent.PointSealEnded(point.timeline(), outcome));
+    }
+
+    Step.Go onSealEnded(Existing database, HistoryEvent.PointSealEnded ended) {
+        sealing = false;
+        Optional<RestorePoint> point = find(database, ended.timeline());
+        // While the timeline of a restore is created, nothing can be persisted. The seal is repeated afterwards.
+        if (point.isEmpty() || database.lifecycle() == Lifecycle.CREATING) {
+            return actor.ignoreStale(ended);
+        }
+        if (!(ended.outcome() instanceof Outcome.Ok<SealResult> ok)) {
+            return retry(point.get(), Outcome.why(ended.outcome()));
+        }
+        failures = 0;
+        return switch (ok.value()) {
+            case SealResult.Refused refused -> giveUp(point.get(), refused.reason());
+            case SealResult.Made made ->
+                Step.go(
+                        "a restore point is ready",
+                        state -> answerCreator(state, ended.timeline()),
+                        new RestorePointSet(point.get().sealed(made.sealed()), actor.now()));
+        };
+    }
+
+    private Step.Go retry(RestorePoint point, String reason) {
+        if (++failures >= MOST_ATTEMPTS) {
+            failures = 0;
+            return giveUp(point, reason);
+        }
+        actor.log().warn("the seal of a restore point has failed, will retry: tries={} reason={}", failures, reason);
+        return Step.act(
+                () -> actor.timers().start(Timer.POINT_PAUSE, actor.timings().backOff(failures)));
+    }
+
+    private Step.Go giveUp(RestorePoint point, String reason) {
+        actor.log().warn("cannot create a restore point: name={} reason={}", point.name(), reason);
+        return remove(point, "cannot be created: " + reason);
+    }
+
+    /** @param what completes a sentence about the point */
+    private Step.Go remove(RestorePoint point, String what) {
+        String reason = "the restore point \"" + point.name() + "\" " + what;
+        return Step.go(
+                reason,
+                state -> takeCreator(point.timeline())
+                        .ifPresent(replyTo -> actor.answer(replyTo, new HistoryReply.Conflict(reason))),
+                new RestorePointRemoved(point.timelineId(), actor.now()));
+    }
+
+    /** Tells all callers that wait for a seal how things stand. */
+    void answerCreators(Existing database) {
+        List.copyOf(creators.keySet()).forEach(timeline -> answerCreator(database, timeline));
+    }
+
+    private void answerCreator(Existing database, TimelineId timeline) {
+        Optional<RestorePoint> point =
+                find(database, timeline).filter(found -> database.lifecycle() != Lifecycle.DELETING);
+        takeCreator(timeline).ifPresent(replyTo -> {
+            if (point.isPresent()) {
+                answer(database, List.of(point.get()), replyTo);
+            } else {
+                actor.answer(replyTo, new HistoryReply.Conflict("the database was reset or deleted meanwhile"));
+            }
+        });
+    }
+
+    private Optional<ActorRef<HistoryReply>> takeCreator(TimelineId timeline) {
+        return Optional.ofNullable(creators.remove(timeline));
+    }
+
+    private static Optional<RestorePoint> find(Existing database, TimelineId timeline) {
+        return database.timelines().points().stream()
+                .filter(point -> point.timeline().equals(timeline))
+                .findFirst();
+    }
+
+    /** The points are shown without their costs if object storage is slow or fails. */
+    private void answer(Existing database, List<RestorePoint> points, ActorRef<HistoryReply> replyTo) {
+        List<TimelineId> ready = points.stream()
+                .filter(point -> point.kept().isPresent())
+                .map(RestorePoint::timeline)
+                .toList();
+        if (ready.isEmpty()) {
+            actor.answer(replyTo, views(points, Map.of()));
+            return;
+        }
+        CompletionStage<Void> unused = Outcome.attempt(() ->
+                        actor.services().timelines().pointBytes(database.spec().timeline(), ready))
+                .exceptionally(failure -> Map.of())
+                .toCompletableFuture()
+                .completeOnTimeout(Map.of(), COST_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenAccept(bytes -> actor.answer(replyTo, views(points, bytes)));
+    }
+
+    private static HistoryReply views(List<RestorePoint> points, Map<TimelineId, Long> bytes) {
+        return new HistoryReply.Points(points.stream()
+                .map(point -> RestorePointView.of(point, Optional.ofNullable(bytes.get(point.timeline()))))
+                .toList());
+    }
+
+    private Step.Go reply(ActorRef<HistoryReply> replyTo, HistoryReply reply) {
+        return Step.act(() -> actor.answer(replyTo, reply));
+    }
+}

@@ -109,6 +109,7 @@ class RecoveryIT {
             BucketRecovery.branch(dev, "asleep", "preview");
             branch = dev.api().get(DATABASES + "/preview/credentials").body();
             sql(dev, "preview", "UPDATE t SET x = 8");
+            create(dev, DATABASES + "/asleep/restore-points", "{\"name\":\"full\"}");
             beforeDelete = Instant.now();
             sql(dev, "asleep", "DELETE FROM t");
             dev.api().stop("demo", "asleep");
@@ -165,6 +166,8 @@ class RecoveryIT {
                             Limits.HANG,
                             view -> !view.path("restoring").asBoolean());
             assertEquals("7", sql(dev, "asleep", "SELECT x FROM t"));
+            create(dev, DATABASES, "{\"name\":\"pointed\",\"from\":{\"database\":\"asleep\",\"at\":\"full\"}}");
+            assertEquals("7", sql(dev, "pointed", "SELECT x FROM t"));
             sql(dev, "unused", "CREATE TABLE later AS SELECT 9 AS x");
             assertEquals(
                     "[]",

@@ -5,17 +5,23 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.retention.Finding;
 import io.spg99.storage.retention.HistoryChecker;
 import io.spg99.storage.retention.HistoryChecker.Window;
+import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Pin;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Compares the bucket, and the results of seals, with what really happened. It throws {@link Violation}. */
 final class HistoryRules {
@@ -44,6 +50,18 @@ final class HistoryRules {
     void checkKept(SimTimeline timeline) throws IOException {
         require(checker.complete(timeline.id()));
         require(checker.branchable(new Window(timeline.base(), timeline.windowBegin())));
+    }
+
+    /** H1: the archive has all WAL from a reader's position to the newest snapshot. */
+    void checkWal(SimTimeline timeline, Lsn from, String reader) throws IOException {
+        WalArchive archive = new WalArchive(bucket, timeline.id(), SimTimeline.SEGMENT, 1);
+        List<String> names = new SnapshotStore(bucket, timeline.id()).names();
+        if (archive.begin(timeline.base()).isAfter(from)
+                || (!names.isEmpty()
+                        && archive.end(timeline.base()).end().isBefore(SnapshotStore.endOf(names.getLast())))) {
+            throw new Violation(
+                    "H1", "the WAL from " + from + " on is gone, which " + reader + " holds: " + timeline.id());
+        }
     }
 
     /** The newest snapshot has exactly the commits up to its end, also those of all ancestors. */
@@ -88,7 +106,23 @@ final class HistoryRules {
         List<Window> windows = live.stream()
                 .map(timeline -> new Window(timeline.base(), now.minus(timeline.retention)))
                 .toList();
-        require(checker.minimal(windows, now));
+        List<Finding> findings = new ArrayList<>(checker.minimal(windows, now));
+        for (SimTimeline timeline : live) {
+            if (timeline.pointOf.isPresent()) {
+                allowRemainsOfAttempts(
+                        findings, timeline.id(), timeline.pointOf.get().id());
+            }
+        }
+        require(findings);
+    }
+
+    /** A crashed attempt can leave its layers, or a pin that keeps nothing, until its restore point is deleted. */
+    private void allowRemainsOfAttempts(List<Finding> findings, TimelineId point, TimelineId source)
+            throws IOException {
+        findings.removeIf(finding -> finding.what().contains(new SnapshotStore(bucket, point).layers()));
+        if (new Pins(bucket).of(point, source).equals(new Pin(Set.of(), Optional.empty()))) {
+            findings.removeIf(finding -> finding.what().contains(Pins.pins(source) + point));
+        }
     }
 
     private static void require(List<Finding> findings) {

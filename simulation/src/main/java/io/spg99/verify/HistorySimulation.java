@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One seed of the simulation of history. It stands in for the Database actors: for some hours it starts commits,
- * snapshots, seals, collections and deletions at random, and then lets every database sleep for two days.
+ * snapshots, readers, seals, collections and deletions at random, and then lets every database sleep for two days.
  */
 final class HistorySimulation {
 
     private static final Instant BEGIN = Instant.parse("2030-01-01T00:00:00Z");
     private static final Duration GRACE = Duration.ofMinutes(10);
     private static final Duration QUIET = Duration.ofDays(2);
-    private static final int MOST_TIMELINES = 7;
+    private static final int MOST_TIMELINES = 8;
 
     private static final List<Duration> RETENTIONS = List.of(
             Duration.ZERO,
@@ -55,6 +55,7 @@ final class HistorySimulation {
     private final SimBucket bucket;
     private final HistoryRules rules;
     private final SimRedo redo;
+    private final SimReaders readers;
     private final List<Collector> pageservers;
     private final SnapshotRetention timer = new SnapshotRetention(GRACE, 1);
 
@@ -76,6 +77,7 @@ final class HistorySimulation {
         bucket = new SimBucket(tasks, this::added, this::removed);
         rules = new HistoryRules(bucket);
         redo = new SimRedo(bucket, scheduler, tasks, clock, rules);
+        readers = new SimReaders(bucket, scheduler, tasks, clock, rules, coverage);
         upgradedAt = scheduler.chance(0.1) ? scheduler.between(0, 60 * MINUTE) : 0;
         pageservers = List.of(
                 new Collector(bucket, GRACE, clock, this::isUpgraded, 1),
@@ -101,17 +103,21 @@ final class HistorySimulation {
                 BEGIN,
                 any(RETENTIONS)));
         long busy = scheduler.between(60, 180) * MINUTE;
-        for (int i = scheduler.random().nextInt(25, 60); i > 0; i--) {
+        for (int i = scheduler.random().nextInt(30, 72); i > 0; i--) {
             scheduler.at(null, scheduler.between(0, busy), this::act);
         }
         runAll();
         // A Pageserver repeats a snapshot until it succeeds. Without any manifest, no layer is ever deleted.
-        live.forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
+        databases().forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
         long quietEnd = scheduler.now() + QUIET.toMillis() * Scheduler.MILLI;
-        live.forEach(timeline -> scheduler.at(null, upgradedAt, () -> collectWhenDue(timeline, quietEnd)));
+        databases().forEach(timeline -> scheduler.at(null, upgradedAt, () -> collectWhenDue(timeline, quietEnd)));
         directlyAfter(upgradedAt, () -> any(pageservers).sweep());
         directlyAfter(quietEnd - scheduler.now(), this::checkAtRest);
         runAll();
+    }
+
+    private List<SimTimeline> databases() {
+        return live.stream().filter(timeline -> timeline.pointOf.isEmpty()).toList();
     }
 
     private void runAll() {
@@ -125,12 +131,12 @@ final class HistorySimulation {
     }
 
     private void act() {
-        int choice = scheduler.random().nextInt(100);
-        if (live.isEmpty() || choice < 4) {
+        int choice = scheduler.random().nextInt(120);
+        if (databases().isEmpty() || choice < 4) {
             tasks.start("sweep", () -> any(pageservers).sweep(), succeeded -> {});
             return;
         }
-        SimTimeline timeline = any(live);
+        SimTimeline timeline = any(databases());
         if (choice < 38) {
             write(timeline);
         } else if (choice < 62) {
@@ -138,15 +144,20 @@ final class HistorySimulation {
         } else if (choice < 68) {
             thin(timeline);
         } else if (choice < 86) {
-            seal(timeline);
+            seal(any(live));
         } else if (choice < 91) {
             read(timeline);
         } else if (choice < 95) {
             timeline.retention = any(RETENTIONS);
+        } else if (choice < 102) {
+            readers.startReplica(timeline);
+        } else if (choice < 115) {
+            readers.changeSlot(timeline);
         } else if (timelines > 1) {
-            live.remove(timeline);
-            timeline.deleted = true;
-            delete(timeline.id());
+            SimTimeline unwanted = any(live);
+            live.remove(unwanted);
+            unwanted.deleted = true;
+            delete(unwanted.id());
         }
     }
 
@@ -229,14 +240,19 @@ final class HistorySimulation {
     private void seal(SimTimeline source) {
         if (isUpgraded() && timelines < MOST_TIMELINES) {
             Seal seal = new Seal(source);
-            tasks.start("archive", () -> redo.archiveAll(source), archived -> seal.begin(archived));
+            if (source.pointOf.isPresent()) {
+                seal.begin(true);
+            } else {
+                tasks.start("archive", () -> redo.archiveAll(source), seal::begin);
+            }
         }
     }
 
-    /** A branch or a restore. Its attempts are repeated until one ends it, or until its database is deleted. */
+    /** A branch, a restore or a restore point. Its attempts are repeated until one ends it, or it is abandoned. */
     private final class Seal {
         private final SimTimeline source;
-        private final boolean restore = scheduler.chance(0.25);
+        private final boolean restore = scheduler.chance(0.2);
+        private final boolean point = !restore && scheduler.chance(0.3);
         private final SealRequest request;
         private @Nullable Sealed result;
         private boolean abandoned;
@@ -249,11 +265,14 @@ final class HistorySimulation {
                     source.base(),
                     anyCut(),
                     restore ? source.end() : Lsn.ZERO,
-                    restore ? SealRequest.Contents.UNCHANGED : SealRequest.Contents.BRANCH,
+                    restore || point ? SealRequest.Contents.UNCHANGED : SealRequest.Contents.BRANCH,
                     new TimelineOwner("id", "tenant", "name"));
         }
 
         private SealRequest.Cut anyCut() {
+            if (source.pointOf.isPresent()) {
+                return new SealRequest.Cut(source.end(), Optional.of(source.end()), Optional.empty());
+            }
             long earliest = source.windowBegin().minus(GRACE).toEpochMilli();
             return switch (scheduler.random().nextInt(4)) {
                 case 0 -> new SealRequest.Cut(source.end(), Optional.empty(), Optional.empty());
@@ -341,13 +360,18 @@ final class HistorySimulation {
             HistoryRules.checkCut(source, request.cut(), sealed);
             result = sealed;
             source.former |= restore;
-            coverage.count(restore ? HistoryVisited.RESTORES : HistoryVisited.BRANCHES);
+            coverage.count(
+                    restore
+                            ? HistoryVisited.RESTORES
+                            : point ? HistoryVisited.RESTORE_POINTS : HistoryVisited.BRANCHES);
+            source.pointOf.ifPresent(database -> coverage.count(HistoryVisited.SEALS_OF_RESTORE_POINTS));
             if (source.base().systemIdentifier() != 1) {
                 coverage.count(HistoryVisited.BRANCHES_OF_BRANCHES);
             }
             Lsn cut = sealed.cut();
             SimTimeline child = new SimTimeline(
                     sealed.base(), source.pagesAt(cut), source.lastCommitAt(cut), clock.instant(), any(RETENTIONS));
+            child.pointOf = point ? Optional.of(source) : Optional.empty();
             live.add(child);
             directlyAfter(0, () -> {
                 rules.checkKept(child);
@@ -384,6 +408,10 @@ final class HistorySimulation {
         for (SimTimeline timeline : live) {
             rules.checkKept(timeline);
             rules.checkContents(timeline);
+            readers.checkSlot(timeline);
+            timeline.pointOf
+                    .filter(source -> source.windowBegin().isAfter(timeline.windowBegin()))
+                    .ifPresent(source -> coverage.count(HistoryVisited.RESTORE_POINTS_READ_BEYOND_THE_WINDOW));
         }
         rules.checkMinimal(live, clock.instant());
     }
@@ -428,6 +456,7 @@ final class HistorySimulation {
                 checkPlanned = false;
                 for (SimTimeline timeline : live) {
                     rules.checkKept(timeline);
+                    readers.checkSlot(timeline);
                 }
             });
         }

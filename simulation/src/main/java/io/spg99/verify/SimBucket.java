@@ -88,12 +88,13 @@ final class SimBucket implements ObjectStore {
         return has(key);
     }
 
-    /** A listing of pins or manifests is not atomic: it has only the keys that existed at its beginning and its end. */
+    /** A listing of pins, holds or manifests has only the keys that existed at both its beginning and its end. */
     @Override
     public List<String> list(String prefix) throws IOException {
         faults.before("list", prefix);
         List<String> keys = List.copyOf(below(prefix).keySet());
-        if (keys.isEmpty() || !(prefix.contains("/pins/") || prefix.endsWith("/snapshots/"))) {
+        if (keys.isEmpty()
+                || !(prefix.contains("/pins/") || prefix.endsWith("/readers/") || prefix.endsWith("/snapshots/"))) {
             return keys;
         }
         faults.before("list on", prefix);

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What really happened on a timeline, and what its Database actor knows. Its database has a few pages. Each commit is
@@ -48,6 +49,13 @@ final class SimTimeline {
     /** A restore has replaced it, so it gets no more commits. */
     boolean former;
 
+    /** Of a restore point, the timeline that it was made from. Nobody writes or collects a point. */
+    Optional<SimTimeline> pointOf = Optional.empty();
+
+    /** The position from which its replication slots need the WAL. */
+    Optional<Lsn> slot = Optional.empty();
+
+    boolean isCreatingSlot;
     boolean deleted;
     boolean hasReader;
 

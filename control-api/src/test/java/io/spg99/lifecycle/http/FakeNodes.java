@@ -7,6 +7,13 @@ import java.util.concurrent.CompletionStage;
 /** One node, which accepts every change. A node "in use" refuses them. */
 final class FakeNodes implements ClusterNodes {
 
+    volatile List<String> older = List.of();
+
+    @Override
+    public List<String> olderMembers() {
+        return older;
+    }
+
     @Override
     public List<ClusterNode> all() {
         return List.of(TestServices.NODE);

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
@@ -24,6 +25,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
@@ -356,6 +358,70 @@ class DatabaseHistoryTest {
         assertEquals(timeline, histories.nextSeal().request().timeline());
         restore(world);
         world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+    }
+
+    private World creatingAPoint(Optional<Duration> life) {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.database.tell(new Database.Points(
+                new PointRequest.Create("v1", Samples.SOURCE, life.map(world.clock.instant()::plus)),
+                answers.getRef()));
+        return world;
+    }
+
+    private HistoryReply locatePoint(World world) {
+        TestProbe<HistoryReply> probe = KIT.createTestProbe();
+        world.database.tell(new Database.Locate(Moment.named("v1"), probe.getRef()));
+        return probe.receiveMessage();
+    }
+
+    @Test
+    void givenARestorePointThatIsBeingSealed_whenTheActorIsLost_thenTheNextFinishesIt() {
+        World world = creatingAPoint(Optional.empty());
+        SealRequest first = histories.nextSeal().request();
+        assertInstanceOf(HistoryReply.Unavailable.class, locatePoint(world));
+
+        world.restart();
+
+        assertEquals(first.timeline(), seal().timeline());
+        HistoryReply.Located point = (HistoryReply.Located) Awaitility.await("the point is ready")
+                .until(() -> locatePoint(world), HistoryReply.Located.class::isInstance);
+        assertEquals(first.timeline().value(), point.source().base().timelineId());
+        assertEquals(Optional.of(END), point.source().pointLsn());
+        assertTrue(world.started.isEmpty());
+    }
+
+    @Test
+    void givenARestorePoint_whenItsSealIsRefused_thenItsCreatorLearnsWhyAndItsTimelineIsDeleted() {
+        World world = creatingAPoint(Optional.empty());
+
+        histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the moment is gone"));
+
+        assertTrue(answers.expectMessageClass(HistoryReply.Conflict.class)
+                .message()
+                .endsWith("the moment is gone"));
+        world.expectWritten(DatabaseEvent.FormerTimelineDeleted.class);
+        assertEquals(1, world.store.deleted.get());
+        assertInstanceOf(HistoryReply.NoSuchPoint.class, locatePoint(world));
+    }
+
+    @Test
+    void givenARestorePointWithASlowSeal_thenItsCreatorIsAnsweredAndItStillExpires() {
+        World world = creatingAPoint(Optional.of(Duration.ofSeconds(20)));
+        histories.nextSeal();
+
+        world.timePasses(Duration.ofSeconds(16));
+        assertEquals(
+                "creating",
+                answers.expectMessageClass(HistoryReply.Points.class)
+                        .points()
+                        .getFirst()
+                        .state());
+
+        Awaitility.await("the point's timeline is deleted").until(() -> {
+            world.timePasses(Duration.ofSeconds(5));
+            return world.store.deleted.get() == 1;
+        });
     }
 
     /** Asks for a move, and returns its seal, which must wait until the writer's last WAL is in the archive. */

@@ -564,9 +564,30 @@ class ConsolePagesIT {
         assertFalse(browser.shows(".sql td", "0 sales"));
 
         browser.click(".tabs a", "History");
+        browser.click(".chooser button:enabled", "Keep as a point");
+        browser.write("dialog input[name=name]", "all_sales");
+        browser.write("dialog input[name=expires_at]", "30d");
+        shop.submit();
+        browser.see(".points li", "kept until");
         browser.click(".restores button", "Undo");
         shop.submit();
         assertEquals("0 sales", shop.sql(countRows));
+
+        browser.click(".points button:enabled", "Choose");
+        browser.see("#chosen", "Restore point all_sales");
+        check();
+        browser.click(".chooser button.bad:enabled", "Restore");
+        browser.click("dialog button[type=submit]", "Restore");
+        browser.see("dialog", "can log in again: leaver");
+        browser.click("dialog button", "Done");
+        assertEquals("5000 sales", shop.sql(countRows));
+        browser.click(".points button", "Expiry");
+        browser.write("dialog input[name=expires_at]", "never");
+        shop.submit();
+        browser.see(".points li", "kept until it is deleted");
+        browser.click(".points button", "Delete");
+        shop.submit();
+        browser.see(".points .hint", "gives a moment a name");
 
         browser.click(".title button", "Create branch");
         browser.write("dialog input[name=name]", "trial");

@@ -16,7 +16,9 @@ import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.MemoryStore;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotHold;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -235,6 +237,58 @@ class CollectorTest {
 
         assertEquals(List.of(Rule.H1, Rule.H1), rules(checker.complete(ROOT.timeline())));
         assertEquals(List.of(Rule.H1), rules(checker.complete(child.timeline())));
+    }
+
+    @Test
+    void givenASlot_whenItAdvancesAndIsDropped_thenItKeepsItsWalAndNoLayers() throws Exception {
+        Manifest first = snapshot(8, layer());
+        WalHold hold = new WalHold(objects, ROOT);
+        assertTrue(hold.keepFrom(first.end()));
+        assertEquals(List.of(readers() + "wal-0000000000800000"), objects.list(readers()));
+        Manifest second = snapshot(16, layer());
+        Manifest last = snapshot(24, layer());
+        now = now.plus(Duration.ofDays(30));
+
+        assertTrue(collector.collect(ROOT, now).again().isPresent());
+        assertEquals(first.end(), archive.begin(ROOT));
+        assertEquals(1, objects.list(store.layers()).size());
+
+        assertTrue(hold.keepFrom(second.end()));
+        hold.release(second.end());
+        collector.collect(ROOT, now);
+        assertEquals(second.end(), archive.begin(ROOT));
+
+        hold.release(last.end());
+        assertFalse(hold.keepFrom(second.end()), "a collector may be deleting that WAL");
+        collector.collect(ROOT, now);
+        assertEquals(last.end(), archive.begin(ROOT));
+    }
+
+    @Test
+    void givenAManifestThatIsDeletedAsAReplicaHoldsIt_thenItsLayersStayUntilTheHoldExpires() throws Exception {
+        Manifest first = snapshot(8, layer());
+        snapshot(24, layer());
+        now = BEGIN.plus(Duration.ofHours(1));
+        SnapshotHold hold = SnapshotHold.take(store, first, time, 7).orElseThrow();
+        assertEquals(
+                List.of(readers()
+                        + "snapshot-000001B8DB05CA40-0000000000800000-0000000000000007-0000000000800000-00000001"),
+                objects.list(readers()));
+        store.withdraw(first);
+
+        collector.collect(ROOT, now);
+        assertEquals(2, objects.list(store.layers()).size());
+        assertFalse(hold.renew());
+
+        now = now.plus(Duration.ofHours(1));
+        collector.collect(ROOT, now);
+        assertEquals(1, objects.list(store.layers()).size());
+        assertEquals(Optional.empty(), SnapshotHold.take(store, first, time, 8));
+        assertRulesHold(now);
+    }
+
+    private static String readers() {
+        return prefix(ROOT.timeline()) + "readers/";
     }
 
     private void assertRulesHold(Instant keepFrom) throws IOException {

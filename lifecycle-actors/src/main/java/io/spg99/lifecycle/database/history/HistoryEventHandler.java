@@ -70,11 +70,16 @@ public final class HistoryEventHandler {
         if (stopping.isLeaving()) {
             return database.isAsleep() ? Step.NOTHING : archiving.proceed(database, false);
         }
-        Optional<Step.Go> deletion = expiry.deleteIfExpired(database).or(() -> points.proceed(database));
+        Optional<Step.Go> deletion = expiry.deleteIfExpired(database);
         if (deletion.isPresent()) {
             return deletion.get();
         }
         expiry.proceed(database);
+        // This comes second, so that it finds every point for which the expiry has set no timer.
+        Optional<Step.Go> expiredPoint = points.proceed(database);
+        if (expiredPoint.isPresent()) {
+            return expiredPoint.get();
+        }
         Step.Go restore = restoration.proceed(database);
         if (!restore.events().isEmpty() || !hasQuorum(database)) {
             return restore;

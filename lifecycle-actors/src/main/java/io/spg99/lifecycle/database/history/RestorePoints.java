@@ -3,7 +3,6 @@ package io.spg99.lifecycle.database.history;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
@@ -17,7 +16,6 @@ import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.RestorePointView;
-import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -138,20 +136,7 @@ final class RestorePoints {
         if (database.timelines().points().size() >= MOST_POINTS) {
             return Optional.of("the database has " + MOST_POINTS + " restore points, which is the limit: delete one");
         }
-        return isInHistory(database, create.from())
-                ? Optional.empty()
-                : Optional.of("that moment has just left the database's history: choose a later one");
-    }
-
-    /** A reset that masks the database may have removed the moment since it was located. */
-    private static boolean isInHistory(Existing database, Source moment) {
-        String id = moment.base().timelineId();
-        Timelines timelines = database.timelines();
-        return database.spec().timelineId().equals(id)
-                || timelines.former().stream()
-                        .anyMatch(former -> former.base().timelineId().equals(id))
-                || timelines.points().stream()
-                        .anyMatch(point -> point.timelineId().equals(id));
+        return Optional.empty();
     }
 
     /** Begins the next seal. Returns the step that removes a point, if one has expired. */
@@ -233,7 +218,7 @@ final class RestorePoints {
             if (point.isPresent()) {
                 answer(database, List.of(point.get()), replyTo);
             } else {
-                actor.answer(replyTo, new HistoryReply.Conflict("the database was reset or deleted meanwhile"));
+                actor.answer(replyTo, new HistoryReply.Conflict("the database is being deleted"));
             }
         });
     }

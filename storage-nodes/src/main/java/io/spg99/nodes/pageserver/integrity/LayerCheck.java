@@ -6,6 +6,7 @@ import io.spg99.storage.integrity.Damage.Kind;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -167,12 +168,16 @@ final class LayerCheck {
         return files;
     }
 
-    /** Only the timeline that wrote the object can replay it, and it is the oldest one that names it. */
+    /** Only the timeline that wrote the object can replay it. */
     private String rebuild(RepairTools tools, StoredTables tables) throws IOException {
-        User oldest = usersOf(tables.key()).getLast();
+        List<User> all = usersOf(tables.key());
+        User owner = all.stream()
+                .filter(user -> user.timeline().id().equals(PageKeys.timelineOf(tables.key())))
+                .findFirst()
+                .orElse(all.getLast());
         byte[] content = tables.rebuild(
                 tools.cache(),
-                () -> tools.replays().of(oldest.timeline(), oldest.manifest()).reader());
+                () -> tools.replays().of(owner.timeline(), owner.manifest()).reader());
         tools.replace(tables.key(), content);
         if (tables.check(tables.key()).isPresent()) {
             return "no copy has the damaged run tables, and a replay gave other ones";

@@ -30,7 +30,7 @@ final class ManifestCheck {
     private final boolean current;
     private final SnapshotStore store;
 
-    /** @param current false for a timeline that a restore has replaced */
+    /** @param current false for a timeline that a restore has replaced, and for that of a restore point */
     ManifestCheck(Pass pass, StoredTimeline timeline, boolean current) {
         this.pass = pass;
         this.timeline = timeline;

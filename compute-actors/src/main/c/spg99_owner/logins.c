@@ -12,6 +12,7 @@
  */
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -20,6 +21,9 @@
 /* In the data directory. The file gets its name only when it is complete. */
 #define CHANGES "spg99_logins.%d.%lld%09ld"
 #define INCOMPLETE "spg99_incomplete_logins.%d"
+
+/* This variable is set in the server that prepares a branch. Its seal reads all logins at the end. */
+#define NO_AGENT "SPG99_NO_AGENT"
 
 /* So many logins fit into one message between nodes. After more changes the agent compares all logins. */
 #define MAX_NAMES 256
@@ -278,7 +282,7 @@ wait_for_agent(const char *path)
 void
 publish_logins(bool committed)
 {
-    if (committed && (any_role_changed || names_count > 0))
+    if (committed && (any_role_changed || names_count > 0) && getenv(NO_AGENT) == NULL)
     {
         struct timespec now;
         char path[96];

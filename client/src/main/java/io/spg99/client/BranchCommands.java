@@ -22,9 +22,10 @@ final class BranchCommands {
                         BranchCommands::branch)
                 .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
                 .option("--keep-passwords", KEEP_PASSWORDS);
-        return Watch.always(DatabaseCommands.settable(command))
+        return Watch.always(DatabaseCommands.settable(PrepareOptions.addTo(command)))
                 .examples(
                         "acme/shop preview",
+                        "acme/shop staging --prepare mask.sql",
                         "acme/shop preview --at '10 minutes ago' --expires 2d",
                         "acme/shop before --at '2026-12-26 14:05 Europe/Berlin'");
     }
@@ -60,7 +61,8 @@ final class BranchCommands {
     }
 
     static boolean isCreated(Json database) {
-        return !List.of("creating", "error").contains(database.get("state").text());
+        return !List.of("creating", "error", "deleting")
+                .contains(database.get("state").text());
     }
 
     private static DatabaseName branchName(DatabaseName parent, String text) {
@@ -74,10 +76,11 @@ final class BranchCommands {
 
     /** Returns the field {@code from} of a request for a branch or a reset. */
     static Json from(Call call, DatabaseName parent, Moment moment) {
-        return Json.object()
+        Json from = Json.object()
                 .with("database", parent.database())
                 .with("at", moment.value())
                 .with("keep_passwords", call.has("--keep-passwords"));
+        return PrepareOptions.addTo(from, call);
     }
 
     private static void rotate(Call call) {

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import java.lang.Character.UnicodeScript;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -41,6 +42,9 @@ final class Cells {
         if (field.equals("import") && value.isObject()) {
             return plain(unfinishedImport(value));
         }
+        if (field.equals("prepared") && value.isObject()) {
+            return preparation(value);
+        }
         if (field.endsWith("_bytes")) {
             return bytes(value.number());
         }
@@ -62,6 +66,20 @@ final class Cells {
                         mark.get("error").isNull()
                                 ? ""
                                 : ": " + mark.get("error").text());
+    }
+
+    private static String preparation(Json prepared) {
+        List<String> steps = new ArrayList<>();
+        if (!prepared.get("required_prepare_sha256").isNull()) {
+            steps.add("required script");
+        }
+        if (prepared.get("schema_only").isTrue()) {
+            steps.add("schema only");
+        }
+        if (!prepared.get("prepare_sha256").isNull()) {
+            steps.add("script");
+        }
+        return String.join(", ", steps);
     }
 
     static String bytes(double bytes) {

@@ -14,6 +14,7 @@ final class DatabaseSummary {
             "last_error",
             "parent",
             "branched_at",
+            "prepared",
             "expires_at",
             "size",
             "current_profile",

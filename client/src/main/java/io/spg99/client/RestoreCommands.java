@@ -27,13 +27,15 @@ final class RestoreCommands {
     }
 
     static Command reset() {
-        return Watch.always(Command.of(
-                                "db reset",
-                                "TENANT/DB",
-                                "Replace the contents of a branch with its parent's. Its DSN stays.",
-                                RestoreCommands::reset)
-                        .option("--at MOMENT", "The parent's moment: " + BranchCommands.MOMENT + " (default: now).")
-                        .option("--keep-passwords", BranchCommands.KEEP_PASSWORDS)
+        return Watch.always(PrepareOptions.addTo(Command.of(
+                                        "db reset",
+                                        "TENANT/DB",
+                                        "Replace the contents of a branch with its parent's. Its DSN stays.",
+                                        RestoreCommands::reset)
+                                .option(
+                                        "--at MOMENT",
+                                        "The parent's moment: " + BranchCommands.MOMENT + " (default: now).")
+                                .option("--keep-passwords", BranchCommands.KEEP_PASSWORDS))
                         .option("-y, --yes", YES))
                 .examples("acme/preview", "acme/preview --at 'yesterday 14:05' --yes");
     }

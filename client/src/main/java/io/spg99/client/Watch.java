@@ -73,8 +73,19 @@ final class Watch {
                                     }
                                     return done.test(now);
                                 })
-                                .orElseThrow(() -> Failure.failed(name + " was deleted during the wait")))
+                                .orElseThrow(() -> deleted(call, name, accepted)))
                 .orElseThrow();
+    }
+
+    /** The server still knows the reason if it has deleted a branch because its creation failed. */
+    private static Failure deleted(Call call, DatabaseName name, Json database) {
+        String answer = call.api()
+                .send("GET", name.listPath() + "/" + database.get("id").text(), "")
+                .text();
+        return Failure.failed(
+                answer.contains("the branch cannot be created")
+                        ? Json.parse(answer).get("message").text()
+                        : name + " was deleted during the wait");
     }
 
     /** Waits until there is no such database, or another one of its name. */

@@ -8,6 +8,7 @@ import io.spg99.cluster.scrub.PageserverInspections;
 import io.spg99.cluster.system.SystemRecordCheck;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.TimelineDeletion;
+import io.spg99.compute.generation.WriterRules;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryService;
 import io.spg99.nodes.pageserver.Pageserver;
@@ -21,6 +22,7 @@ import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.nodes.pageserver.integrity.Inspector;
 import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.nodes.pageserver.integrity.Verifier;
+import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.nodes.pageserver.serve.CachedPageService;
 import io.spg99.nodes.pageserver.serve.PageServer;
 import io.spg99.storage.object.ObjectStore;
@@ -80,14 +82,17 @@ final class PageserverRole {
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
         Sealer sealer = Sealer.open(
-                storage.binaries(),
-                storage.user(),
-                images,
-                objects,
-                library,
-                postgres.resolve("seal"),
-                settings,
-                clock);
+                        storage.binaries(),
+                        storage.user(),
+                        images,
+                        objects,
+                        library,
+                        postgres.resolve("seal"),
+                        settings,
+                        clock)
+                .with(new Preparer(
+                        new WriterRules(storage.binaries(), storage.images(), config),
+                        config.getDuration("spg99.pageserver.prepare-limit")));
         Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);

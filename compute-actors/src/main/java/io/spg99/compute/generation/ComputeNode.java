@@ -86,7 +86,7 @@ public class ComputeNode implements AutoCloseable {
         // This library loads pg_stat_statements itself, so it must come first.
         Optional<Path> statisticsLimit =
                 statistics.isPresent() ? NativeLibrary.install("spg99_statistics", libraries) : Optional.empty();
-        MemoryLimit memory = MemoryLimit.install(settings, libraries);
+        MemoryLimit memory = MemoryLimit.install(settings.limitsMemory(), libraries);
         List<String> preloaded = Stream.of(
                         guard.map(Path::toString),
                         // This library reports the state of a client's session to the Gateway.

@@ -57,15 +57,16 @@ final class LockoutSettings {
     private LockoutSettings() {}
 
     /** Statements that take back what is found. */
-    static List<String> resets(Connection connection, GenerationSpec spec) throws SQLException {
+    static List<String> resets(Connection connection, String databaseName, String roleName) throws SQLException {
         List<String> resets = new ArrayList<>();
         try (PreparedStatement query = connection.prepareStatement(READ)) {
-            query.setString(1, spec.databaseName());
-            query.setString(2, spec.roleName());
+            query.setString(1, databaseName);
+            query.setString(2, roleName);
             try (ResultSet rows = query.executeQuery()) {
                 while (rows.next()) {
                     if (locksOut(rows.getString(3), rows.getString(4))) {
-                        resets.add(reset(spec, rows.getBoolean(1), rows.getBoolean(2), rows.getString(3)));
+                        resets.add(reset(
+                                databaseName, roleName, rows.getBoolean(1), rows.getBoolean(2), rows.getString(3)));
                     }
                 }
             }
@@ -86,9 +87,9 @@ final class LockoutSettings {
         return millis.signum() > 0 && millis.compareTo(BigDecimal.valueOf(SHORTEST.toMillis())) < 0;
     }
 
-    private static String reset(GenerationSpec spec, boolean ofDatabase, boolean ofRole, String name) {
-        String database = ManagedConfiguration.quote(spec.databaseName());
-        String role = ofRole ? ManagedConfiguration.quote(spec.roleName()) : "ALL";
+    private static String reset(String databaseName, String roleName, boolean ofDatabase, boolean ofRole, String name) {
+        String database = ManagedConfiguration.quote(databaseName);
+        String role = ofRole ? ManagedConfiguration.quote(roleName) : "ALL";
         String whose = !ofRole && ofDatabase
                 ? "ALTER DATABASE " + database
                 : "ALTER ROLE " + role + (ofDatabase ? " IN DATABASE " + database : "");

@@ -104,7 +104,11 @@ final class ManagedConfiguration {
 
     /** True if something had to be changed. */
     static boolean apply(Connection connection, GenerationSpec spec) throws SQLException {
-        List<String> changes = changes(connection, spec);
+        return apply(connection, spec.databaseName(), spec.roleName());
+    }
+
+    static boolean apply(Connection connection, String databaseName, String roleName) throws SQLException {
+        List<String> changes = changes(connection, databaseName, roleName);
         if (changes.isEmpty()) {
             return false;
         }
@@ -139,15 +143,16 @@ final class ManagedConfiguration {
         return connection;
     }
 
-    private static List<String> changes(Connection connection, GenerationSpec spec) throws SQLException {
-        String role = quote(spec.roleName());
-        String database = quote(spec.databaseName());
+    private static List<String> changes(Connection connection, String databaseName, String roleName)
+            throws SQLException {
+        String role = quote(roleName);
+        String database = quote(databaseName);
         try (PreparedStatement query = connection.prepareStatement(READ)) {
-            query.setString(1, spec.roleName());
-            query.setString(2, spec.roleName());
-            query.setString(3, spec.databaseName());
+            query.setString(1, roleName);
+            query.setString(2, roleName);
+            query.setString(3, databaseName);
             query.setString(4, BaseImages.USER_DATABASE);
-            query.setString(5, spec.databaseName());
+            query.setString(5, databaseName);
             try (ResultSet row = query.executeQuery()) {
                 row.next();
                 List<String> changes = new ArrayList<>();
@@ -176,7 +181,7 @@ final class ManagedConfiguration {
                 switch (found(row, 2)) {
                     case MISSING -> {
                         if (!row.getBoolean(3)) {
-                            throw new SQLException("the user's database is missing: database=" + spec.databaseName());
+                            throw new SQLException("the user's database is missing: database=" + databaseName);
                         }
                         changes.add("ALTER DATABASE " + BaseImages.USER_DATABASE + " RENAME TO " + database);
                         changes.add("ALTER DATABASE " + database + " OWNER TO " + role);
@@ -190,7 +195,7 @@ final class ManagedConfiguration {
                     case HOLDS -> {}
                 }
                 if (found(row, 2) != Found.MISSING) {
-                    changes.addAll(LockoutSettings.resets(connection, spec));
+                    changes.addAll(LockoutSettings.resets(connection, databaseName, roleName));
                 }
                 return changes;
             }

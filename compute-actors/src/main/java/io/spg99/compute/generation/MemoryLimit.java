@@ -22,8 +22,8 @@ record MemoryLimit(Optional<Path> library) {
     private static final Map<String, String> KILLED_FIRST =
             Map.of("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PG_OOM_ADJUST_VALUE", "1000");
 
-    static MemoryLimit install(ComputeSettings settings, Path libraries) throws IOException {
-        return new MemoryLimit(settings.limitsMemory() ? NativeLibrary.install(NAME, libraries) : Optional.empty());
+    static MemoryLimit install(boolean enabled, Path libraries) throws IOException {
+        return new MemoryLimit(enabled ? NativeLibrary.install(NAME, libraries) : Optional.empty());
     }
 
     /** Returns the line of {@code postgresql.conf} that sets the limit, or an empty string. */

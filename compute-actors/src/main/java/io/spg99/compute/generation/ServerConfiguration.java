@@ -221,7 +221,7 @@ final class ServerConfiguration {
         return '"' + word.replace("\"", "\"\"") + '"';
     }
 
-    private static String quoteValue(String value) {
+    static String quoteValue(String value) {
         return '\'' + value.replace("\\", "\\\\").replace("'", "''") + '\'';
     }
 

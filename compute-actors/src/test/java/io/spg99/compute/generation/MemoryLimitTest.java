@@ -204,7 +204,7 @@ class MemoryLimitTest {
 
     @Test
     void givenTheLimitIsOff_thenServersGetNeitherTheLibraryNorItsSetting() throws IOException {
-        MemoryLimit off = MemoryLimit.install(ComputeSettings.defaults().withMemoryLimit(false), database.run);
+        MemoryLimit off = MemoryLimit.install(false, database.run);
         assertEquals(Optional.empty(), off.library());
         assertEquals("", off.setting(Profile.L1));
         assertEquals(

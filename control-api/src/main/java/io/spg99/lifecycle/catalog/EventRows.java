@@ -105,6 +105,23 @@ public final class EventRows {
         }
     }
 
+    /** Returns why the last database with this name or id was deleted, if that happened within the last hour. */
+    public CompletionStage<Optional<String>> lastDeletion(String tenantId, String database) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement("""
+                    SELECT body ->> 'reason' FROM catalog.event
+                    WHERE at > now() - interval '1 hour' AND tenant_id = ? AND body ->> 'to' = 'deleting'
+                      AND ? IN (body ->> 'name', body ->> 'database_id')
+                    ORDER BY at DESC LIMIT 1""")) {
+                select.setString(1, tenantId);
+                select.setString(2, database);
+                try (ResultSet row = select.executeQuery()) {
+                    return row.next() ? Optional.ofNullable(row.getString(1)) : Optional.empty();
+                }
+            }
+        });
+    }
+
     /** In order. */
     public CompletionStage<List<Row>> after(long id, int limit) {
         return sql.transaction(connection -> {

@@ -105,7 +105,7 @@ final class DatabaseRoutes {
                         .needs(Permission.CAN_CREATE_DB)
                         .body(CREATE),
                 Route.of(HttpMethods.GET, list, this::list).query("state", "parent", "limit", "offset"),
-                Route.of(HttpMethods.GET, one, this::get),
+                Route.of(HttpMethods.GET, one, request -> FailedBranches.explain(catalog, request, get(request))),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .needs(Permission.CAN_SCALE)
                         .body(CHANGE),
@@ -205,10 +205,12 @@ final class DatabaseRoutes {
     private CompletionStage<HttpResponse> branch(
             DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start, Optional<List<String>> allowed) {
         return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
-            DatabaseSpec spec = empty.withFrom(new Copy(source, from.keepPasswords()));
+            Copy copy = from.copyOf(source);
+            DatabaseSpec spec = empty.withFrom(copy);
             // A branch has its parent's data, so it inherits the parent's limit.
-            return catalog.allowedAddresses()
-                    .of(parent.spec().databaseId())
+            return PrepareField.requireSupport(services, copy)
+                    .thenCompose(supported ->
+                            catalog.allowedAddresses().of(parent.spec().databaseId()))
                     .thenCompose(inherited -> addBranch(spec, allowed.orElse(inherited), start))
                     .thenApply(
                             response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));

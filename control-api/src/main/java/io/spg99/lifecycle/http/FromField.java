@@ -1,7 +1,10 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.history.Preparation;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +15,7 @@ import java.util.regex.Pattern;
  *
  * @param database a name or an id, which may follow a tenant and a slash
  */
-record FromField(Optional<String> database, Moment moment, boolean keepPasswords) {
+record FromField(Optional<String> database, Moment moment, boolean keepPasswords, Optional<Preparation> preparation) {
 
     static final String NAME = "from";
     static final String DATABASE = "from.database";
@@ -24,11 +27,29 @@ record FromField(Optional<String> database, Moment moment, boolean keepPasswords
     static final String REFERENCE_RULE = "must be the name or the id of a database";
 
     static Optional<FromField> read(JsonBody body) {
-        return body.object(NAME, List.of(DATABASE, AT, KEEP_PASSWORDS), "{\"database\": \"app\", \"at\": \"2h ago\"}")
+        return body.object(
+                        NAME,
+                        List.of(DATABASE, AT, KEEP_PASSWORDS, PrepareField.PREPARE, PrepareField.SCHEMA_ONLY),
+                        "{\"database\": \"app\", \"at\": \"2h ago\"}")
                 .map(from -> new FromField(
                         from.value(DATABASE, FromField::reference, REFERENCE_RULE),
                         moment(from, AT).orElse(Moment.NOW),
-                        from.bool(KEEP_PASSWORDS).orElse(false)));
+                        from.bool(KEEP_PASSWORDS).orElse(false),
+                        PrepareField.read(from)));
+    }
+
+    /** Adds the script that the parent requires. It runs before anything that the request asks for. */
+    FromField demanding(String script) {
+        Preparation demand = new Preparation(Optional.of(script), false, Optional.empty());
+        return new FromField(
+                database,
+                moment,
+                keepPasswords,
+                Optional.of(preparation.map(demand::orElse).orElse(demand)));
+    }
+
+    Copy copyOf(Source source) {
+        return new Copy(source, keepPasswords).with(preparation);
     }
 
     static Optional<Moment> moment(JsonBody body, String field) {

@@ -11,11 +11,13 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -25,12 +27,14 @@ final class HistoryRoutes {
 
     private static final String AT = "at";
 
+    private final ApiServices services;
     private final Catalog catalog;
     private final Histories histories;
     private final Sources sources;
     private final DatabaseAnswers answers;
 
     HistoryRoutes(ApiServices services) {
+        this.services = services;
         this.catalog = services.catalog();
         this.histories = services.histories();
         this.sources = new Sources(services);
@@ -77,7 +81,7 @@ final class HistoryRoutes {
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> from.isPresent()
                         ? reset(request.key(), found, from.get())
-                        : replace(found, found.row(), at.orElseThrow(), AT, true));
+                        : replace(found, found.row(), at.orElseThrow(), AT, source -> new Copy(source, true)));
     }
 
     private CompletionStage<HttpResponse> reset(ApiKey key, Found found, FromField from) {
@@ -91,17 +95,19 @@ final class HistoryRoutes {
             if (!row.spec().databaseId().equals(target.id())) {
                 KeyRights.require(key, Permission.CAN_CREATE_DB, "a reset gives access to the data of its source");
             }
-            return replace(found, row, from.moment(), FromField.AT, from.keepPasswords());
+            return replace(found, row, from.moment(), FromField.AT, from::copyOf);
         });
     }
 
     private CompletionStage<HttpResponse> replace(
-            Found target, DatabaseRow from, Moment moment, String field, boolean keepPasswords) {
+            Found target, DatabaseRow from, Moment moment, String field, Function<Source, Copy> copyOf) {
         return sources.locate(from, moment, field).thenCompose(source -> {
             Operation.From shown = Sources.shown(source, moment);
+            Copy copy = copyOf.apply(source);
             return ImportField.requireComplete(target.row(), catalog)
-                    .thenCompose(complete -> catalog.refuseOlderPrograms())
-                    .thenCompose(done -> histories.restore(target.id(), new Copy(source, keepPasswords)))
+                    .thenCompose(complete -> PrepareField.requireSupport(services, copy))
+                    .thenCompose(supported -> catalog.refuseOlderPrograms())
+                    .thenCompose(done -> histories.restore(target.id(), copy))
                     .thenCompose(reply ->
                             answers.of(StatusCodes.ACCEPTED, reply, Map.of(AT, shown.at(), "at_lsn", shown.atLsn())))
                     .thenApply(response -> response.addAttribute(OperationLog.FROM, shown));

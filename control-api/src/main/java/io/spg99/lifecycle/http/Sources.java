@@ -60,6 +60,7 @@ final class Sources {
 
     /** Fails with a conflict unless {@code from} names the parent of {@code existing}, which may have been deleted. */
     CompletionStage<Void> requireParent(Tenant tenant, DatabaseView existing, FromField from) {
+        from.preparation().ifPresent(asked -> PrepareField.requireSame(existing, asked));
         HistoryView history = existing.history();
         return idOrName(tenant, from.databaseIn(tenant)).thenApply(Optional::of).thenAccept(wanted -> {
             if (!wanted.equals(history.parentId()) && !wanted.equals(history.parent())) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.gateway.wire.SqlText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -39,7 +40,7 @@ record StatementKind(Control control, boolean mayReturnRows, boolean commitsByIt
     private static final Pattern CONCURRENTLY = Pattern.compile("\\bconcurrently\\b", Pattern.CASE_INSENSITIVE);
 
     static StatementKind of(String text) {
-        List<String> tokens = Script.firstTokens(text, TOKENS).stream()
+        List<String> tokens = SqlText.firstTokens(text, TOKENS).stream()
                 .map(token -> token.startsWith("\"") ? token : token.toLowerCase(Locale.ROOT))
                 .toList();
         Control control = control(tokens);

@@ -38,10 +38,12 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.WakeFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterStopping;
 import io.spg99.lifecycle.database.event.DatabaseEvent.WriterSwitched;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.storage.history.Preparation;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Instant;
@@ -287,7 +289,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
                             .equals(event.replacement().databaseId()))
                     .isPresent();
             return with(timelines().replaced(event, left, fromParent)).with(draft -> {
-                draft.spec = spec.withTimeline(event.base().timelineId());
+                draft.spec =
+                        specAfter(event.replacement()).withTimeline(event.base().timelineId());
                 draft.base = Optional.of(BaseMade.of(event.base().toBase(), event.at()));
                 draft.generation = event.lastGeneration();
                 draft.configured = 0;
@@ -295,6 +298,15 @@ public sealed interface DatabaseState extends LifecycleMessage {
                 draft.lastError = Optional.empty();
                 draft.known = Optional.of(event.measures());
             });
+        }
+
+        /** A reset that has succeeded leaves its preparation for the next one. */
+        private DatabaseSpec specAfter(Replacement replacement) {
+            Optional<Preparation> used =
+                    timelines().restoring().flatMap(restore -> restore.from().preparation());
+            return replacement.kind() == Replacement.Kind.RESET && used.isPresent()
+                    ? spec.from().map(from -> spec.withFrom(from.with(used))).orElse(spec)
+                    : spec;
         }
 
         private Existing measured(Measures heard, Optional<Instant> used) {

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.storage.history.Preparation;
 import java.util.Optional;
 
 /**
@@ -8,12 +9,22 @@ import java.util.Optional;
  *
  * @param keepPasswords the roles of another database keep their passwords; a database's own roles always do
  * @param build for a move: the PostgreSQL build that the database continues on, with all of its commits
+ * @param preparation present for a masked or schema-only branch
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
-public record Copy(Source source, boolean keepPasswords, Optional<String> build) {
+public record Copy(Source source, boolean keepPasswords, Optional<String> build, Optional<Preparation> preparation) {
+
+    /** The copy has the source's rows unchanged. */
+    public Copy(Source source, boolean keepPasswords, Optional<String> build) {
+        this(source, keepPasswords, build, Optional.empty());
+    }
 
     /** The copy keeps the source's build. */
     public Copy(Source source, boolean keepPasswords) {
         this(source, keepPasswords, Optional.empty());
+    }
+
+    public Copy with(Optional<Preparation> changed) {
+        return new Copy(source, keepPasswords, build, changed);
     }
 }

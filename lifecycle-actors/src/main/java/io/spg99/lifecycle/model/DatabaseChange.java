@@ -13,11 +13,8 @@ import java.time.Instant;
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record DatabaseChange(
-        Instant at,
-        String kind,
-        String databaseId,
-        String tenant,
-        String name,
-        String from,
-        String to,
-        String reason) {}
+        Instant at, String kind, String databaseId, String tenant, String name, String from, String to, String reason) {
+
+    /** The beginning of the reason for which a branch is deleted when its creation has failed. */
+    public static final String BRANCH_FAILED = "the branch cannot be created: ";
+}

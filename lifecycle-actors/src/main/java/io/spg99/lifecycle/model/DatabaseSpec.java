@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.storage.history.Preparation;
 import io.spg99.storage.wal.TimelineId;
 import java.util.Optional;
 
@@ -49,6 +50,11 @@ public record DatabaseSpec(
     public DatabaseSpec withFrom(Copy copy) {
         return new DatabaseSpec(
                 databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.of(copy));
+    }
+
+    /** Returns what is done to this branch at its creation and at every reset. */
+    public Optional<Preparation> preparation() {
+        return from.flatMap(Copy::preparation);
     }
 
     public DatabaseSpec withSize(Profile changed) {

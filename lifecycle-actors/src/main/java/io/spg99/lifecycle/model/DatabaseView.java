@@ -326,7 +326,7 @@ public record DatabaseView(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
-                HistoryView.of(tunables.retention(), spec.from().map(Copy::source)),
+                HistoryView.of(tunables.retention(), spec.from().map(Copy::source), spec.preparation()),
                 ReadersView.of(tunables.readers()));
     }
 

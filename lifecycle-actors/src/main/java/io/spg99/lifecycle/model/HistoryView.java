@@ -2,6 +2,7 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.storage.history.Preparation;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.Optional;
  * @param liveBytes what the present state takes: the newest snapshot with the blocks that it shares, and the WAL since
  * @param broughtBack by the last restore or reset, or else by the creation of the branch; empty if only data came back
  * @param postgresBuild the name of the PostgreSQL build that the current timeline runs on
+ * @param prepared present for a masked or schema-only branch
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -40,12 +42,49 @@ public record HistoryView(
         Optional<Instant> historyDueAt,
         Optional<Long> liveBytes,
         Optional<BroughtBack> broughtBack,
-        Optional<String> postgresBuild) {
+        Optional<String> postgresBuild,
+        Optional<PreparedView> prepared) {
 
     public HistoryView {
         // Earlier releases wrote views without these fields.
         historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
         restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Of a database that was not prepared. */
+    public HistoryView(
+            Optional<String> parent,
+            Optional<String> parentId,
+            Optional<Instant> branchedAt,
+            Optional<String> branchedLsn,
+            String historyRetention,
+            Optional<Instant> expiresAt,
+            Optional<Instant> archivedAt,
+            Optional<String> archivedLsn,
+            long archiveLagSeconds,
+            Optional<Long> historyBytes,
+            Boolean restoring,
+            Optional<Instant> historyDueAt,
+            Optional<Long> liveBytes,
+            Optional<BroughtBack> broughtBack,
+            Optional<String> postgresBuild) {
+        this(
+                parent,
+                parentId,
+                branchedAt,
+                branchedLsn,
+                historyRetention,
+                expiresAt,
+                archivedAt,
+                archivedLsn,
+                archiveLagSeconds,
+                historyBytes,
+                restoring,
+                historyDueAt,
+                liveBytes,
+                broughtBack,
+                postgresBuild,
+                Optional.empty());
     }
 
     /** Without the build. */
@@ -115,6 +154,10 @@ public record HistoryView(
 
     /** Of a database of which nothing is known but what it was asked to be. */
     public static HistoryView of(Retention retention, Optional<Source> from) {
+        return of(retention, from, Optional.empty());
+    }
+
+    static HistoryView of(Retention retention, Optional<Source> from, Optional<Preparation> preparation) {
         return new HistoryView(
                 from.map(Source::databaseName),
                 from.map(Source::databaseId),
@@ -127,6 +170,10 @@ public record HistoryView(
                 0,
                 Optional.empty(),
                 false,
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                preparation.map(PreparedView::of));
     }
 }

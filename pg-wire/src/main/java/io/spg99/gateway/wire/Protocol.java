@@ -57,7 +57,7 @@ public final class Protocol {
     public static final byte BIND_COMPLETE = '2';
     public static final byte CLOSE_COMPLETE = '3';
     static final byte COMMAND_COMPLETE = 'C';
-    static final byte COPY_IN_RESPONSE = 'G';
+    public static final byte COPY_IN_RESPONSE = 'G';
     static final byte COPY_OUT_RESPONSE = 'H';
     public static final byte ERROR_RESPONSE = 'E';
     public static final byte DATA_ROW = 'D';
@@ -70,7 +70,7 @@ public final class Protocol {
     public static final byte PARAMETER_STATUS = 'S';
     public static final byte PARSE_COMPLETE = '1';
     static final byte PORTAL_SUSPENDED = 's';
-    static final byte READY_FOR_QUERY = 'Z';
+    public static final byte READY_FOR_QUERY = 'Z';
     static final byte ROW_DESCRIPTION = 'T';
 
     // Kinds of Authentication messages.

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param image the key of the source's base image
  * @param notBefore the new timeline's WAL begins at or after this position, and always after the cut
  * @param build the PostgreSQL build that the new timeline moves to; empty if it keeps the source's
+ * @param prepare present for a masked or schema-only branch
  */
 public record SealRequest(
         TimelineId timeline,
@@ -23,7 +24,21 @@ public record SealRequest(
         Lsn notBefore,
         Contents contents,
         TimelineOwner owner,
-        Optional<String> build) {
+        Optional<String> build,
+        Optional<Prepare> prepare) {
+
+    /** The new timeline has the source's rows unchanged. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build) {
+        this(timeline, image, source, cut, notBefore, contents, owner, build, Optional.empty());
+    }
 
     /** The new timeline keeps the source's build. */
     public SealRequest(
@@ -45,6 +60,12 @@ public record SealRequest(
      * @param time if present, the cut is before the first commit that is later
      */
     public record Cut(Lsn archived, Optional<Lsn> lsn, Optional<Instant> time) {}
+
+    /**
+     * @param role the owner of the database, who runs the scripts
+     * @param profile the name of the profile whose limits apply to them
+     */
+    public record Prepare(Preparation steps, String role, String profile) {}
 
     /** What happens to the things that must not exist twice. */
     public enum Contents {

@@ -1,7 +1,7 @@
 package io.spg99.nodes.pageserver;
 
-import static io.spg99.nodes.pageserver.SealStatements.column;
-import static io.spg99.nodes.pageserver.SealStatements.execute;
+import static io.spg99.storage.agent.Statements.column;
+import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.ClassPathText;

@@ -56,6 +56,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
     private final ThreadPoolExecutor sealers =
             threads("seal", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
+    private final PreparationQueues preparations = new PreparationQueues();
     private final ThreadPoolExecutor readers = threads("history", READERS);
     private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);
     private final ThreadPoolExecutor sweeper = threads("sweep", 1);
@@ -116,8 +117,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         return switch (command) {
             case HistoryCommand.Archive archive ->
                 run(key("archive", archive.base().timeline(), archive.end()), archivers, () -> archive(archive));
-            case HistoryCommand.Seal seal ->
-                run(key("seal", seal.request().timeline()), sealers, () -> seal(seal.request()));
+            case HistoryCommand.Seal seal -> startSeal(seal.request());
             case HistoryCommand.Collect collect ->
                 run(
                         key("collect", collect.base().timeline(), collect.keepFrom()),
@@ -130,6 +130,13 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
                         readers,
                         () -> list(list));
         };
+    }
+
+    private CompletableFuture<HistoryAnswer> startSeal(SealRequest request) {
+        String key = key("seal", request.timeline());
+        return request.prepare().isPresent()
+                ? run(key, preparations.of(request.owner().tenant()), preparations.inTurn(() -> seal(request)))
+                : run(key, sealers, () -> seal(request));
     }
 
     private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
@@ -205,6 +212,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
+        preparations.close();
         List.of(archivers, sealers, readers, collectors, sweeper, inspectors, scrubber)
                 .forEach(ThreadPoolExecutor::shutdownNow);
         return this;

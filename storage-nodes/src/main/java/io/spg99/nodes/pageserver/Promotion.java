@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.nodes.pageserver.prepare.PreparationRun;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
@@ -9,6 +10,8 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -16,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only the superuser can connect,
- * from this program's system user, through a socket in a private directory. All methods block.
+ * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only this program's system user
+ * can connect, through a socket in a private directory. All methods block.
  */
 final class Promotion {
 
@@ -43,8 +46,15 @@ final class Promotion {
      *
      * @param deadline for the replay, and again for the shutdown
      * @param moreSettings further lines of postgresql.conf
+     * @param preparation if present, the server has its limits, and admits other roles than the superuser
      */
-    static Promotion start(Replay replay, PgWalDirectory wal, Path sockets, Duration deadline, String moreSettings)
+    static Promotion start(
+            Replay replay,
+            PgWalDirectory wal,
+            Path sockets,
+            Duration deadline,
+            String moreSettings,
+            Optional<PreparationRun> preparation)
             throws IOException {
         String settings = """
                 unix_socket_directories = '"%s"'
@@ -57,12 +67,19 @@ final class Promotion {
                 log_min_error_statement = panic
                 """.formatted(
                 sockets.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\""));
+        String roles = AgentSession.SUPERUSER;
+        Map<String, String> environment = replay.files().environment();
+        if (preparation.isPresent()) {
+            roles = "all";
+            settings += preparation.get().settings();
+            environment = preparation.get().environment(environment, replay.pgdata());
+        }
         replay.configure(
                 settings + moreSettings,
-                "local all " + AgentSession.SUPERUSER + " peer map=local\n",
-                "local \"" + OsUser.own() + "\" " + AgentSession.SUPERUSER + "\n");
+                "local all " + roles + " peer map=local\n",
+                "local \"" + OsUser.own() + "\" " + roles + "\n");
         CompletableFuture<Void> standby = new CompletableFuture<>();
-        PostgresProcess server = replay.start(line -> {
+        PostgresProcess server = replay.start(environment, line -> {
             if (line.endsWith(STANDBY)) {
                 standby.complete(null);
             }
@@ -78,6 +95,12 @@ final class Promotion {
 
     Path socket() {
         return sockets.resolve(SOCKET);
+    }
+
+    void prepare(PreparationRun preparation) throws IOException {
+        try (SealThreads threads = new SealThreads()) {
+            preparation.run(server.pid(), socket(), replay.pgdata(), threads);
+        }
     }
 
     void shutDown() throws IOException {

@@ -73,8 +73,8 @@ public final class RelationNames {
                 archive.read(base, lineage, manifest.walStart(), manifest.end(), wal);
             }
             replay.layFiles(base);
-            Promotion server =
-                    Promotion.start(replay, replay.takeWal(fetched, lineage, manifest.end()), sockets, deadline, "");
+            Promotion server = Promotion.start(
+                    replay, replay.takeWal(fetched, lineage, manifest.end()), sockets, deadline, "", Optional.empty());
             return query(server.socket(), deadline, files);
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);

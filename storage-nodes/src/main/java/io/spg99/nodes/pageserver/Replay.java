@@ -158,10 +158,15 @@ final class Replay implements AutoCloseable {
 
     /** @param observer also gets each line of the server's log */
     PostgresProcess start(Consumer<String> observer) throws IOException {
+        return start(files().environment(), observer);
+    }
+
+    /** @param environment must include that of {@link #files} */
+    PostgresProcess start(Map<String, String> environment, Consumer<String> observer) throws IOException {
         Consumer<String> log =
                 PostgresLog.sink(Map.of("timeline", before.timeline().value()));
         PostgresProcess started = PostgresProcess.start(new PostgresProcess.Launch(
-                programs, shared.user(), pgdata, files().environment(), Map.of(), false, observer.andThen(log)));
+                programs, shared.user(), pgdata, environment, Map.of(), false, observer.andThen(log)));
         server = started;
         return started;
     }

@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.nodes.pageserver.prepare.PreparationRun;
+import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -20,6 +22,7 @@ import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotReader;
@@ -60,6 +63,7 @@ final class SealReplay implements SealProtocol.Replay {
     private final Clock clock;
     private final SealRequest request;
     private final PhaseTimes times;
+    private final Preparer preparer;
 
     /**
      * @param store   the new timeline's
@@ -72,7 +76,8 @@ final class SealReplay implements SealProtocol.Replay {
             WalArchive archive,
             Clock clock,
             SealRequest request,
-            PhaseTimes times) {
+            PhaseTimes times,
+            Preparer preparer) {
         this.replayer = replayer;
         this.objects = objects;
         this.store = store;
@@ -80,6 +85,7 @@ final class SealReplay implements SealProtocol.Replay {
         this.clock = clock;
         this.request = request;
         this.times = times;
+        this.preparer = preparer;
     }
 
     @Override
@@ -89,6 +95,8 @@ final class SealReplay implements SealProtocol.Replay {
         String newImage = newImage();
         Manifest before = start.isPresent() ? start.get() : imageManifest(image);
         SnapshotReader reader = new SnapshotReader(store, before.sharedWith(request.timeline()), image);
+        Optional<PreparationRun> preparation =
+                preparer.open(request, () -> new Pins(objects).isDeleted(request.timeline()));
         Path fetched = FileTree.makeOpen(replayer.directories().wal(request.timeline()));
         try (Replay replay = new Replay(replayer, reader, image, newImage);
                 SealThreads beside = new SealThreads()) {
@@ -100,7 +108,8 @@ final class SealReplay implements SealProtocol.Replay {
             fetchSharedCatalogs(replay, before);
             times.ended("files");
             CutWal found = Blocking.await(fetching);
-            SealStatements.Kept kept = promote(replay, replay.takeWal(fetched, wal.history(), found.cut()));
+            SealStatements.Kept kept =
+                    promote(replay, replay.takeWal(fetched, wal.history(), found.cut()), preparation);
             Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();
             TimelineBase base = renew(replay.pgdata(), image);
@@ -115,6 +124,7 @@ final class SealReplay implements SealProtocol.Replay {
                     store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + Blocking.await(loginBytes));
             return new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
         } finally {
+            preparation.ifPresent(PreparationRun::release);
             FileTree.delete(fetched);
             times.ended("clean");
         }
@@ -169,12 +179,13 @@ final class SealReplay implements SealProtocol.Replay {
     }
 
     /** The server has shut down cleanly when this returns. */
-    private SealStatements.Kept promote(Replay replay, PgWalDirectory wal) throws IOException {
+    private SealStatements.Kept promote(Replay replay, PgWalDirectory wal, Optional<PreparationRun> preparation)
+            throws IOException {
         times.ended("wal");
         Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
         Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
         try {
-            Promotion server = Promotion.start(replay, wal, sockets, deadline, settings(replay));
+            Promotion server = Promotion.start(replay, wal, sockets, deadline, settings(replay), preparation);
             times.ended("replay");
             if (request.build().isPresent()) {
                 BuildChange.run(server.socket(), request.build().get(), deadline);
@@ -183,6 +194,11 @@ final class SealReplay implements SealProtocol.Replay {
             SealStatements.Kept kept = new SealStatements(server.socket(), deadline)
                     .run(request.owner().name(), request.contents());
             times.ended("sql");
+            if (preparation.isPresent()) {
+                server.prepare(preparation.get());
+                kept = new SealStatements(server.socket(), deadline).afterPreparation();
+                times.ended("prepare");
+            }
             server.shutDown();
             times.ended("shutdown");
             return kept;

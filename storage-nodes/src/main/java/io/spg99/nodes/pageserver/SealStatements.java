@@ -1,5 +1,8 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.storage.agent.Statements.column;
+import static io.spg99.storage.agent.Statements.execute;
+
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.SealRequest.Contents;
@@ -81,6 +84,15 @@ final class SealStatements {
         }
     }
 
+    /** Reads the logins again, because a script may have changed them. Blocks. */
+    Kept afterPreparation() throws IOException {
+        try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
+            return new Kept(List.of(), logins(agent));
+        } catch (SQLException e) {
+            throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
+        }
+    }
+
     private static Optional<List<RoleLogin>> logins(Connection connection) throws SQLException {
         List<RoleLogin> logins = new ArrayList<>();
         try (Statement statement = connection.createStatement();
@@ -102,23 +114,5 @@ final class SealStatements {
                                 + tenant.unwrap(PGConnection.class).escapeLiteral(name) + "'");
             }
         }
-    }
-
-    static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.setEscapeProcessing(false);
-            statement.execute(sql);
-        }
-    }
-
-    static List<String> column(Connection connection, String query) throws SQLException {
-        List<String> values = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(query)) {
-            while (rows.next()) {
-                values.add(rows.getString(1));
-            }
-        }
-        return values;
     }
 }

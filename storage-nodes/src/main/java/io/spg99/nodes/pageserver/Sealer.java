@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
@@ -34,18 +35,20 @@ public final class Sealer {
     private final ObjectStore objects;
     private final Collector collector;
     private final Clock clock;
+    private final Preparer preparer;
     private final IndexCache indexes = new IndexCache();
     private final SecureRandom random = new SecureRandom();
 
     /** The timelines that are being made. Attempts for one timeline would share directories, so they take turns. */
     private final Map<TimelineId, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
 
-    private Sealer(Replayer replayer, ObjectStore objects, Clock clock) {
+    private Sealer(Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer) {
         this.replayer = replayer;
         this.objects = objects;
         // Nobody asks for a seal while a node that knows nothing of histories is in the cluster.
         this.collector = new Collector(objects, replayer.settings().retention(), clock, () -> true);
         this.clock = clock;
+        this.preparer = preparer;
     }
 
     /** @param directory as for {@link RedoWorker#open}, and not the same one */
@@ -59,7 +62,13 @@ public final class Sealer {
             PageserverSettings settings,
             Clock clock)
             throws IOException {
-        return new Sealer(Replayer.open(binaries, user, images, library, directory, settings), objects, clock);
+        return new Sealer(
+                Replayer.open(binaries, user, images, library, directory, settings), objects, clock, Preparer.NONE);
+    }
+
+    /** Returns a sealer that also makes masked and schema-only branches. Use it instead of this one. */
+    public Sealer with(Preparer branches) {
+        return new Sealer(replayer, objects, clock, branches);
     }
 
     /**
@@ -88,7 +97,7 @@ public final class Sealer {
         PhaseTimes times = new PhaseTimes();
         try (SealThreads beside = new SealThreads()) {
             Sealed sealed = new SealProtocol(objects, collector, archive, beside, random, request)
-                    .run(new SealReplay(replayer, objects, store, archive, clock, request, times));
+                    .run(new SealReplay(replayer, objects, store, archive, clock, request, times, preparer));
             times.ended("publish");
             LOG.info(
                     "timeline={} sealed in {}: source={} cut={} start={} storedBytes={}",

@@ -130,14 +130,14 @@ public final class Restoration {
     }
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
-        Optional<String> refusal = refusal(database);
+        Optional<String> refusal = refusal(database).or(() -> PreparedResets.refusal(database.spec(), restore.from()));
         if (refusal.isPresent()) {
             return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
         }
         Copy from = restore.from()
                 .build()
                 .map(build -> SealPlans.move(database, build))
-                .orElse(restore.from());
+                .orElseGet(() -> PreparedResets.complete(database.spec(), restore.from()));
         return Step.go(
                 from.build()
                         .map(build -> "move to the build " + build + " requested")

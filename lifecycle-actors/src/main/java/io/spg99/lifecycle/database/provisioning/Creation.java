@@ -22,6 +22,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.Lsn;
@@ -145,7 +146,7 @@ public final class Creation {
             return Step.act(() -> quorum.create(database.made()));
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof SealResult.Refused refused) {
-            String reason = "the branch cannot be created: " + refused.reason();
+            String reason = DatabaseChange.BRANCH_FAILED + refused.reason();
             answerCallers(new DatabaseReply.Conflict(reason));
             return abandon.apply(reason);
         }
@@ -185,10 +186,14 @@ public final class Creation {
         resume(database);
     }
 
-    /** Returns true for a restore, a reset, and a branch that has kept its passwords. */
+    /** Returns true for a restore, a reset, and a branch that has kept its passwords or whose script may have set some. */
     private static boolean hasOtherLogins(Existing database) {
         return database.timelines().former().isEmpty()
-                ? database.spec().from().filter(Copy::keepPasswords).isPresent()
+                ? database.spec()
+                        .from()
+                        .filter(from ->
+                                from.keepPasswords() || from.preparation().isPresent())
+                        .isPresent()
                 : database.timelines().former().getLast().replacement().kind() != Replacement.Kind.RECOVERY;
     }
 

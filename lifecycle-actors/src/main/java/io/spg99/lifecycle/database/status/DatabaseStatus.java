@@ -20,6 +20,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
@@ -158,7 +159,8 @@ public final class DatabaseStatus {
                 hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()),
                 plan.liveBytes(),
                 database.timelines().broughtBack(),
-                database.begin().map(actor.services().timelines()::buildOf));
+                database.begin().map(actor.services().timelines()::buildOf),
+                database.spec().preparation().map(PreparedView::of));
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

@@ -92,7 +92,21 @@ public final class SealPlans {
                 ? SealRequest.Contents.UNCHANGED
                 : from.keepPasswords() ? SealRequest.Contents.BRANCH_WITH_PASSWORDS : SealRequest.Contents.BRANCH;
         SealRequest.Cut cut = new SealRequest.Cut(source.limit(), Optional.of(source.limit()), source.time());
-        return new SealRequest(timeline, base.image(), base.timeline(), cut, notBefore, contents, owner(database));
+        Optional<SealRequest.Prepare> prepare = from.preparation()
+                .map(steps -> new SealRequest.Prepare(
+                        steps,
+                        database.spec().roleName(),
+                        database.spec().size().name()));
+        return new SealRequest(
+                timeline,
+                base.image(),
+                base.timeline(),
+                cut,
+                notBefore,
+                contents,
+                owner(database),
+                Optional.empty(),
+                prepare);
     }
 
     public static SealRequest recovery(Existing database, Measures known, int recovery) {

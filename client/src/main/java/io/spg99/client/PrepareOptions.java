@@ -1,0 +1,64 @@
+package io.spg99.client;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/** The options of {@code db branch} and {@code db reset} for masked and schema-only branches. */
+final class PrepareOptions {
+
+    private static final String PREPARE = "--prepare";
+    private static final String SCHEMA_ONLY = "--schema-only";
+
+    /** The server's limit. */
+    private static final int MAX_BYTES = 48 * 1024;
+
+    private PrepareOptions() {}
+
+    static Command addTo(Command command) {
+        return command.option(
+                        PREPARE + " FILE", "Run this SQL before anybody can connect, and at each reset (-: stdin).")
+                .option(SCHEMA_ONLY, "Copy the schema without the rows, also at each reset.");
+    }
+
+    /** Adds only the fields whose options are given, because an older server knows neither. */
+    static Json addTo(Json from, Call call) {
+        read(call, PREPARE).ifPresent(script -> from.with("prepare", script));
+        return call.has(SCHEMA_ONLY) ? from.with("schema_only", true) : from;
+    }
+
+    /** Returns the text of the file that the option names. */
+    static Optional<String> read(Call call, String option) {
+        return call.value(option).map(file -> {
+            try (InputStream in = file.equals("-")
+                    ? call.caller().in()
+                    : Files.newInputStream(call.caller().directory().resolve(file))) {
+                byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+                if (bytes.length > MAX_BYTES) {
+                    throw Failure.wrongCall(
+                            "%s: %s is longer than %d KiB; keep the SQL in a procedure of the parent, and CALL that"
+                                    .formatted(option, file, MAX_BYTES / 1024));
+                }
+                return decode(bytes);
+            } catch (CharacterCodingException e) {
+                throw Failure.wrongCall("%s: %s is not valid UTF-8".formatted(option, file));
+            } catch (IOException e) {
+                throw Failure.wrongCall("%s: cannot read the file '%s'; name a file with SQL, or - for standard input"
+                        .formatted(option, file));
+            }
+        });
+    }
+
+    /** Windows PowerShell writes UTF-16 with a byte order mark, whose first byte never occurs in UTF-8. */
+    private static String decode(byte[] bytes) throws CharacterCodingException {
+        boolean isUtf16 = bytes.length > 0 && Byte.toUnsignedInt(bytes[0]) >= 0xFE;
+        return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+                .newDecoder()
+                .decode(ByteBuffer.wrap(bytes))
+                .toString();
+    }
+}

@@ -1,0 +1,106 @@
+package io.spg99.compute.generation;
+
+import com.typesafe.config.Config;
+import io.spg99.compute.image.StartFiles;
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.OwnerRules;
+import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.PostgresBinaries;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The rights and limits of an owner in a writer, for the server in which a Pageserver prepares a branch. */
+public final class WriterRules implements OwnerRules {
+
+    /** Tells the library spg99_owner that no agent collects changed logins. */
+    private static final String NO_AGENT = "SPG99_NO_AGENT";
+
+    private final PostgresBinaries standard;
+    private final StartFiles images;
+    private final Config config;
+    private final Path libraries;
+    private final Optional<Cgroups> groups = Cgroups.ofThisProcess();
+
+    public WriterRules(PostgresBinaries standard, StartFiles images, Config config) {
+        this.standard = standard;
+        this.images = images;
+        this.config = config;
+        this.libraries = standard.home().resolveSibling("native");
+    }
+
+    @Override
+    public OwnerRules.Server open(String name, String image, String profile) throws IOException {
+        // On a node without the compute role, nothing else marks the extensions that owners may create.
+        new ServerPrograms(standard, images, config.getStringList("spg99.compute.extensions")).of(image);
+        return new Limited(
+                name,
+                Profile.named(profile, config),
+                MemoryLimit.install(config.getBoolean("spg99.compute.limit-memory"), libraries));
+    }
+
+    private final class Limited implements OwnerRules.Server {
+
+        private final String name;
+        private final Profile profile;
+        private final MemoryLimit memory;
+
+        Limited(String name, Profile profile, MemoryLimit memory) {
+            this.name = name;
+            this.profile = profile;
+            this.memory = memory;
+        }
+
+        @Override
+        public String settings() throws IOException {
+            String preloaded = Stream.of(
+                            NativeLibrary.install(OwnerLibrary.NAME, libraries),
+                            NativeLibrary.install("spg99_lz4", libraries),
+                            memory.library())
+                    .flatMap(Optional::stream)
+                    .map(ServerConfiguration::listItem)
+                    .collect(Collectors.joining(", "));
+            return """
+                    shared_preload_libraries = %s
+                    shared_buffers = %dMB
+                    work_mem = %dMB
+                    temp_file_limit = %s
+                    %s
+                    createrole_self_grant = 'set, inherit'
+                    timezone = 'UTC'
+                    default_text_search_config = 'pg_catalog.english'
+                    """.formatted(
+                            ServerConfiguration.quoteValue(preloaded),
+                            profile.sharedBuffersMb(),
+                            profile.workMemMb(),
+                            profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
+                            memory.setting(profile));
+        }
+
+        @Override
+        public Map<String, String> environment(Map<String, String> base, Path pgdata) throws IOException {
+            Map<String, String> all = new HashMap<>(base);
+            all.put(NO_AGENT, "1");
+            return memory.addTo(all, pgdata);
+        }
+
+        @Override
+        public void apply(long postmaster, Path socket, String database, String role) throws SQLException {
+            groups.ifPresent(all -> all.limit(name, profile, postmaster));
+            try (Connection agent = AgentSession.open(socket)) {
+                ManagedConfiguration.apply(agent, database, role);
+            }
+        }
+
+        @Override
+        public void close() {
+            groups.ifPresent(all -> all.remove(name));
+        }
+    }
+}

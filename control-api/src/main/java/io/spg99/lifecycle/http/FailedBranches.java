@@ -1,0 +1,31 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.model.DatabaseChange;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** A branch can fail after its request was answered, and is then deleted. This tells a client that polls it why. */
+final class FailedBranches {
+
+    private FailedBranches() {}
+
+    /** Adds the reason to a 404 for such a branch. */
+    static CompletionStage<HttpResponse> explain(
+            Catalog catalog, ApiRequest request, CompletionStage<HttpResponse> answer) {
+        return answer.exceptionallyCompose(failure -> {
+            if (!(HttpApi.cause(failure) instanceof ApiError error
+                    && error.status().equals(StatusCodes.NOT_FOUND))) {
+                return CompletableFuture.failedStage(failure);
+            }
+            return TenantRoutes.find(catalog, request)
+                    .thenCompose(tenant -> catalog.events().lastDeletion(tenant.id(), request.path("database")))
+                    .thenCompose(reason -> CompletableFuture.failedStage(
+                            reason.filter(text -> text.startsWith(DatabaseChange.BRANCH_FAILED))
+                                    .map(ApiError::notFound)
+                                    .orElse(error)));
+        });
+    }
+}

@@ -1,0 +1,29 @@
+package io.spg99.storage.agent;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Map;
+
+/** Gives a private server the rights and limits that the owner of a database has in a writer. All methods block. */
+public interface OwnerRules {
+
+    /** @param name unique among the servers of this node */
+    Server open(String name, String image, String profile) throws IOException;
+
+    /** The rules of one server. Close it after the server's processes have ended. */
+    interface Server extends AutoCloseable {
+
+        /** Returns lines for postgresql.conf. */
+        String settings() throws IOException;
+
+        /** Returns a copy of the server's environment with what the rules need. */
+        Map<String, String> environment(Map<String, String> base, Path pgdata) throws IOException;
+
+        /** Limits the sessions that begin from now on, and makes {@code role} the owner, as a wake does. */
+        void apply(long postmaster, Path socket, String database, String role) throws SQLException;
+
+        @Override
+        void close();
+    }
+}

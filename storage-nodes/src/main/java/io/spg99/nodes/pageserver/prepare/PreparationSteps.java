@@ -1,0 +1,69 @@
+package io.spg99.nodes.pageserver.prepare;
+
+import io.spg99.gateway.wire.SqlText;
+import io.spg99.storage.history.Preparation;
+import io.spg99.storage.history.SealRefusedException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** The SQL of a preparation. Each step ends with a {@link Cleanup}, so the next one sees nothing that it has removed. */
+final class PreparationSteps {
+
+    /** A foreign table could otherwise read unmasked rows from the parent or another production server. */
+    private static final String REMOVE_FOREIGN_PASSWORDS = """
+            UPDATE pg_user_mapping SET umoptions =
+                (SELECT array_agg(entry) FROM unnest(umoptions) entry WHERE entry !~ '^(ssl)?password=')""";
+
+    /** A policy would make the script skip rows silently. With this setting, the statement fails instead. */
+    private static final String ALL_ROWS = "-c row_security=off";
+
+    private final PrivateDatabase database;
+    private final String owner;
+
+    PreparationSteps(PrivateDatabase database, String owner) {
+        this.database = database;
+        this.owner = owner;
+    }
+
+    void run(Preparation steps) throws IOException, SQLException {
+        // Errors and notices can quote rows, and the server's log goes to the node's.
+        database.execute("ALTER ROLE ALL SET log_min_messages = panic");
+        database.execute(REMOVE_FOREIGN_PASSWORDS);
+        if (steps.demanded().isPresent()) {
+            runScript("the required prepare script", steps.demanded().get());
+        }
+        if (steps.schemaOnly()) {
+            RowRemoval.run(database);
+            Cleanup.run(database, false);
+        }
+        if (steps.script().isPresent()) {
+            runScript("the prepare script", steps.script().get());
+        }
+        database.execute("ALTER ROLE ALL RESET log_min_messages");
+    }
+
+    /** Sends each statement by itself, as psql does, so that VACUUM and procedures that commit work too. */
+    private void runScript(String name, String script) throws IOException, SQLException {
+        database.runAs(owner, ALL_ROWS, session -> {
+            for (SqlText.Part statement : SqlText.split(script, Integer.MAX_VALUE)) {
+                Optional<StatementError> error = session.attempt(statement.sql());
+                if (error.isPresent()) {
+                    long line = 1
+                            + script.codePoints()
+                                    .limit(statement.offset())
+                                    .filter(c -> c == '\n')
+                                    .count();
+                    throw error.get().refusal(name + " has failed in the statement at line " + line, statement.sql());
+                }
+            }
+            if (session.isInTransaction()) {
+                throw new SealRefusedException(name + " ends inside a transaction: add COMMIT", false);
+            }
+        });
+        if (!database.column("SELECT 1 FROM pg_prepared_xacts LIMIT 1").isEmpty()) {
+            throw new SealRefusedException(name + " leaves a prepared transaction: add COMMIT PREPARED", false);
+        }
+        Cleanup.run(database, true);
+    }
+}

@@ -38,6 +38,7 @@
 #include <string.h>
 
 #include "session_channels.h"
+#include "session_replica.h"
 #include "session_sequences.h"
 #include "session_statements.h"
 #include "session_tables.h"
@@ -702,6 +703,7 @@ _PG_init(void)
 
     if (!process_shared_preload_libraries_in_progress)
         return;
+    define_replica_parameters();
     parameters = context == NULL ? NULL : find_table(context, "GUC hash table");
     changed = parameters == NULL ? NULL : find_changed();
     if (changed == NULL)

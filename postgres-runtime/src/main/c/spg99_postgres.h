@@ -112,6 +112,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
 #define ERRCODE_OUT_OF_MEMORY 8389                  /* 53200 */
 #define ERRCODE_PROGRAM_LIMIT_EXCEEDED 261          /* 54000 */
+#define ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE 325 /* 55000 */
 #define ERRCODE_CANT_CHANGE_RUNTIME_PARAM 33685829  /* 55P02 */
 #define ERRCODE_LOCK_NOT_AVAILABLE 50463045         /* 55P03 */
 #define ERRCODE_OPERATOR_INTERVENTION 453           /* 57000 */
@@ -177,6 +178,9 @@ ENUM_TYPE(BackendType);
 
 extern BackendType MyBackendType;
 extern int PostmasterPid;
+extern volatile int InterruptPending;
+extern void ProcessInterrupts(void);
+extern void pg_usleep(long microseconds);
 extern volatile uint32_t InterruptHoldoffCount;
 extern volatile uint32_t CritSectionCount;
 extern int NBuffers;
@@ -726,6 +730,7 @@ extern void DropPreparedStatement(const char *name, bool must_exist);
 extern Snapshot GetTransactionSnapshot(void);
 extern void PushActiveSnapshot(Snapshot snapshot);
 extern void PopActiveSnapshot(void);
+extern void InvalidateCatalogSnapshot(void);
 
 /*** parser/analyze.h, nodes/queryjumble.h, executor/executor.h, tcop/tcopprot.h ***/
 
@@ -1021,6 +1026,14 @@ extern char *ExtractSetVariableArgs(VariableSetStmt *statement);
 extern ArrayType *GUCArrayAdd(ArrayType *array, const char *name, const char *value);
 extern ArrayType *GUCArrayDelete(ArrayType *array, const char *name);
 
+typedef bool (*GucStringCheckHook)(char **value, void **extra, GucSource source);
+typedef void (*GucStringAssignHook)(const char *value, void *extra);
+
+extern char *GUC_check_errhint_string;
+extern void DefineCustomStringVariable(const char *name, const char *description, const char *details, char **variable,
+                                       const char *initial, GucContext context, int flags, GucStringCheckHook check,
+                                       GucStringAssignHook assign, GucShowHook show);
+
 /*** access/toast_compression.h ***/
 
 #define TOAST_PGLZ_COMPRESSION 112 /* 'p' */
@@ -1079,6 +1092,12 @@ typedef struct
 /* The end of the last record that this backend wrote. While the backend waits for the quorum, that is its commit. */
 extern XLogRecPtr XactLastRecEnd;
 extern bool RecoveryInProgress(void);
+
+/*** access/xlogrecovery.h, utils/pg_lsn.h, utils/timestamp.h ***/
+
+extern XLogRecPtr GetXLogReplayRecPtr(uint32_t *timeline);
+extern XLogRecPtr pg_lsn_in_internal(const char *text, bool *invalid);
+extern TimestampTz GetCurrentTimestamp(void);
 
 /*** replication/message.h ***/
 

@@ -151,6 +151,8 @@ final class DatabaseCommands {
                 .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
                 .option("--autoscale on|off", "Whether the size follows the load.")
                 .option("--pool-mode transaction|session", "How long a client keeps a server connection.")
+                .option("--replicas N", "The most read replicas that may run: 0 to 5 (default: 0).")
+                .option("--logical-replication on|off", "Whether consumers may stream changes. Off drops all slots.")
                 .option("--allowed-addresses LIST", "The client addresses or CIDR ranges, with commas; or any.")
                 .option("--history-retention TIME", "How far back it can be restored: 0, 12h, up to 35d (default: 1d).")
                 .option("--expires TIME", "When it is deleted: a time, a duration such as 2d, or never.");
@@ -217,6 +219,7 @@ final class DatabaseCommands {
                         "idle_timeout",
                         Durations.parse(text).map(Durations::format).orElse(text)));
         call.value("--autoscale").ifPresent(value -> settings.with("autoscale", value.equals("on")));
+        ReaderSettings.addTo(settings, call);
         call.value("--allowed-addresses")
                 .ifPresent(text -> settings.with("allowed_addresses", addresses(Stream.of(text))));
         call.value("--history-retention").ifPresent(text -> settings.with(HistoryRetention.FIELD, retention(text)));
@@ -279,7 +282,7 @@ final class DatabaseCommands {
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
                     + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires,"
-                    + " --allowed-addresses, --postgres-build");
+                    + " --allowed-addresses, --replicas, --logical-replication, --postgres-build");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {

@@ -27,6 +27,10 @@ final class DatabaseSummary {
             "idle_timeout",
             "pool_mode",
             "allowed_addresses",
+            ReaderSettings.LOGICAL,
+            ReaderSettings.REPLICAS,
+            "replicas_running",
+            "replica_lag_seconds",
             "active_connections",
             "storage_bytes",
             "history_bytes",
@@ -49,11 +53,23 @@ final class DatabaseSummary {
         Json summary = summary(database);
         Json details = Json.object();
         database.fields().forEach((field, value) -> {
-            if (!summary.has(field) && !field.equals(BroughtBack.FIELD)) {
+            if (!summary.has(field) && !field.equals(BroughtBack.FIELD) && !field.equals("slots")) {
                 details.with(field, value);
             }
         });
         output.one(summary);
+        List<Json> slots = database.get("slots").items();
+        if (!slots.isEmpty()) {
+            output.raw("\n");
+            output.list(
+                    slots,
+                    "SLOT=name",
+                    "PLUGIN=plugin",
+                    "ACTIVE=active",
+                    "LAG=lag_bytes",
+                    "RETAINED=retained_bytes",
+                    "WARNING=warning");
+        }
         output.raw("\nDetails:\n");
         output.one(details);
     }
@@ -77,7 +93,9 @@ final class DatabaseSummary {
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
             case "allowed_addresses" -> !database.get(field).items().isEmpty();
-            case "restoring" -> database.get(field).isTrue();
+            case ReaderSettings.REPLICAS, "replicas_running" ->
+                database.get(ReaderSettings.REPLICAS).number() > 0;
+            case "restoring", ReaderSettings.LOGICAL -> database.get(field).isTrue();
             default -> true;
         };
     }

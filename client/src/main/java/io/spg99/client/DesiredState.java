@@ -38,7 +38,9 @@ record DesiredState(List<Tenant> tenants) {
             "autoscale",
             "pool_mode",
             HistoryRetention.FIELD,
-            "allowed_addresses");
+            "allowed_addresses",
+            ReaderSettings.REPLICAS,
+            ReaderSettings.LOGICAL);
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
 
@@ -238,7 +240,12 @@ record DesiredState(List<Tenant> tenants) {
     private static Json setting(String field, String text, int line) {
         String word = text.toLowerCase(Locale.ROOT);
         return switch (field) {
-            case "autoscale" -> {
+            case ReaderSettings.REPLICAS -> {
+                Optional<Long> count = ReaderSettings.replicas(word);
+                require(count.isPresent(), line, field, ReaderSettings.REPLICAS_RULE, text);
+                yield Json.of(count.orElseThrow());
+            }
+            case "autoscale", ReaderSettings.LOGICAL -> {
                 boolean on = List.of("true", "yes", "on").contains(word);
                 require(on || List.of("false", "no", "off").contains(word), line, field, "on or off", text);
                 yield Json.of(on);

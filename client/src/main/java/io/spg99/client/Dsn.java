@@ -35,6 +35,7 @@ record Dsn(
         return Command.of(
                         "dsn", "TENANT/DB", "Print the connection string of a database, with its password.", Dsn::print)
                 .option("--as uri|env|jdbc|node|python|go|pgpass|k8s-secret", "The format (default: uri).")
+                .option("--read", "Print the connection string of the read replicas.")
                 .option("--all-gateways", "List every Gateway, with timeouts that skip one that has failed.")
                 .examples("acme/shop", "acme/shop --as jdbc", "acme/shop --all-gateways");
     }
@@ -77,7 +78,17 @@ record Dsn(
     private static void print(Call call) {
         String form = call.value("--as").orElse("uri");
         Dsn dsn = call.has("--all-gateways") ? withAllGateways(call, form) : of(call);
-        String text = dsn.as(form, call.database());
+        DatabaseName name = call.database();
+        if (call.has("--read")) {
+            dsn = dsn.ofReplicas();
+            if (call.api().get(name.path()).get("read_dsn").isNull()) {
+                call.caller()
+                        .say("%s has no replicas, so its writer serves this connection string in read-only mode."
+                                        .formatted(name)
+                                + " 'spg99 db set %s --replicas 1' allows one.".formatted(name));
+            }
+        }
+        String text = dsn.as(form, new DatabaseName(name.tenant(), dsn.database));
         call.output()
                 .text(
                         text,
@@ -90,6 +101,20 @@ record Dsn(
                                 .with("uri", dsn.uri)
                                 .with("as", form)
                                 .with("text", text));
+    }
+
+    private Dsn ofReplicas() {
+        String read = database + ".read";
+        return new Dsn(
+                uri.replace("/" + database + "?", "/" + read + "?"),
+                host,
+                port,
+                user,
+                password,
+                read,
+                ca,
+                serverName,
+                gateways);
     }
 
     private static Dsn withAllGateways(Call call, String form) {

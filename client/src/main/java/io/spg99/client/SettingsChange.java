@@ -93,6 +93,8 @@ final class SettingsChange {
             String difference = "%s %s -> %s".formatted(field, shown(field, before), shown(field, value));
             if (field.equals(HistoryRetention.FIELD) && HistoryRetention.isShortened(before, value)) {
                 named.add(difference + " (deletes older history)");
+            } else if (field.equals(ReaderSettings.LOGICAL) && before.equals("true")) {
+                named.add(difference + " (drops all slots)");
             } else if (sent.containsKey(field)) {
                 named.add(difference);
             } else if (autoscale) {

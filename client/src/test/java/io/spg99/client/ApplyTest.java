@@ -72,6 +72,19 @@ class ApplyTest {
     }
 
     @Test
+    void replicasAndLogicalReplicationAreSettingsAndDroppedSlotsAreAnnounced() {
+        platform.find("acme", "shop").orElseThrow().with("replicas", 1).with("logical_replication", true);
+        String file = "tenants: {acme: {databases: {shop: {replicas: %s, logical_replication: %s}}}}";
+        assertEquals("", apply(file.formatted("1", "on")).out());
+        assertTrue(apply(file.formatted("6", "on")).err().contains("replicas must be a whole number from 0 to 5"));
+
+        String changes = apply(file.formatted("2", "off")).out();
+
+        assertTrue(changes.contains("replicas 1 -> 2") && changes.contains("(drops all slots)"), changes);
+        assertEquals("", apply(file.formatted("2", "off")).out());
+    }
+
+    @Test
     void pruningLeavesBranches() {
         platform.add("acme", "preview");
         platform.find("acme", "preview").orElseThrow().with("parent", "shop");

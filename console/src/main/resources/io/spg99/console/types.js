@@ -25,6 +25,12 @@
  * @property {string} min_profile
  * @property {string} max_profile
  * @property {string} pool_mode
+ * @property {boolean} logical_replication
+ * @property {Slot[]} slots
+ * @property {number} replicas the most that may run
+ * @property {number} replicas_running
+ * @property {number | null} replica_lag_seconds
+ * @property {string | null} read_dsn without the password
  * @property {string[]} [allowed_addresses]
  * @property {string | null} last_error
  * @property {number | null} storage_bytes
@@ -82,7 +88,9 @@
 
 /** @typedef {{pg_user: string, pg_password: string, dsn_template: string}} Credentials */
 
-/** @typedef {{pg_user: string, pg_password: string, dsn: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
+/** @typedef {{name: string, plugin: string, active: boolean, lag_bytes: number, retained_bytes: number, warning: string | null}} Slot */
+
+/** @typedef {{pg_user: string, pg_password: string, dsn: string, read_dsn: string}} DatabaseCredentials  a branch's own, otherwise the tenant's */
 
 /**
  * @typedef {object} Key

@@ -56,6 +56,7 @@ class ConsoleSourcesTest {
                 "words-charts.js",
                 "words-cluster.js",
                 "words-data.js",
+                "words-replication.js",
                 "words-history.js",
                 "words-moving-in.js")) {
             String[] languages = Files.readString(SOURCES.resolve(file)).split("\n  ru: \\{", -1);

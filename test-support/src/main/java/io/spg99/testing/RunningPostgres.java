@@ -34,8 +34,8 @@ public final class RunningPostgres {
                 new PostgresProcess.Launch(binaries, user, pgdata, environment, settings, false, log::add));
     }
 
-    void awaitReady() throws IOException {
-        await(process.ready(), "start");
+    void awaitReady(boolean standby) throws IOException {
+        await(standby ? process.readable() : process.ready(), "start");
     }
 
     boolean portWasTaken() {

@@ -105,12 +105,22 @@ public final class TestServers {
     public RunningPostgres start(Path pgdata, Map<String, String> environment, Map<String, String> settings)
             throws IOException {
         RunningPostgres server = launch(pgdata, environment, settings);
-        server.awaitReady();
+        server.awaitReady(false);
         return server;
     }
 
     /** Starts a server that listens only on a free port of 127.0.0.1, and waits until it accepts connections. */
     public RunningPostgres startOnFreePort(Path pgdata, Map<String, String> settings) throws IOException {
+        return listen(pgdata, settings, false);
+    }
+
+    /** Starts a stopped server again on a free port, as a hot standby that receives no WAL. */
+    public RunningPostgres startAsStandby(Path pgdata) throws IOException {
+        user.writePrivate(pgdata.resolve("standby.signal"), new byte[0]);
+        return listen(pgdata, Map.of(), true);
+    }
+
+    private RunningPostgres listen(Path pgdata, Map<String, String> settings, boolean standby) throws IOException {
         Map<String, String> all = new HashMap<>(settings);
         all.put("listen_addresses", "127.0.0.1");
         all.put("unix_socket_directories", "");
@@ -118,7 +128,7 @@ public final class TestServers {
             all.put("port", Integer.toString(FreePort.on(InetAddress.getLoopbackAddress())));
             RunningPostgres server = launch(pgdata, Map.of(), all);
             try {
-                server.awaitReady();
+                server.awaitReady(standby);
                 return server;
             } catch (IOException e) {
                 // Another process may take the port before the server binds it.

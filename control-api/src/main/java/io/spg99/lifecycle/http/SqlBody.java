@@ -1,9 +1,11 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.sql.SqlLogin;
 import io.spg99.lifecycle.sql.SqlStatement;
 import io.spg99.lifecycle.sql.SqlWork;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +24,8 @@ final class SqlBody {
     static final String QUERIES = "queries";
     static final String SCRIPT = "script";
     static final String READ_ONLY = "read_only";
+    static final String REPLICA = "replica";
+    static final String MIN_LSN = "min_lsn";
     static final String MAX_ROWS = "max_rows";
 
     static final int DEFAULT_MAX_ROWS = 1000;
@@ -128,12 +132,32 @@ final class SqlBody {
         }
     }
 
-    boolean isReadOnly() {
-        JsonNode readOnly = body.path(READ_ONLY);
-        if (!readOnly.isMissingNode() && !readOnly.isBoolean()) {
-            throw ApiError.badField(READ_ONLY, "field \"read_only\" must be true or false");
+    /** Returns the login with the settings that the body asks for. */
+    SqlLogin applyTo(SqlLogin login) {
+        Map<String, String> settings = new HashMap<>();
+        if (flag(READ_ONLY)) {
+            settings.put("default_transaction_read_only", "on");
         }
-        return readOnly.booleanValue();
+        if (flag(REPLICA)) {
+            settings.put("spg99.read", "replica");
+        }
+        if (body.hasNonNull(MIN_LSN)) {
+            String lsn = body.path(MIN_LSN).asText().strip();
+            if (!lsn.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")) {
+                throw ApiError.badField(
+                        MIN_LSN, "field \"min_lsn\" must be a result of pg_current_wal_lsn(), such as 0/16B3748");
+            }
+            settings.put("spg99.min_lsn", lsn);
+        }
+        return login.with(settings);
+    }
+
+    private boolean flag(String field) {
+        JsonNode value = body.path(field);
+        if (!value.isMissingNode() && !value.isBoolean()) {
+            throw ApiError.badField(field, "field \"" + field + "\" must be true or false");
+        }
+        return value.booleanValue();
     }
 
     private boolean header(String name) {

@@ -86,7 +86,13 @@ final class SqlRoutes {
         return List.of(
                 Route.of(HttpMethods.POST, "/sql", this::runAsNamed)
                         .open()
-                        .body(List.of(SqlBody.QUERY, SqlBody.PARAMS, SqlBody.QUERIES, SqlBody.READ_ONLY))
+                        .body(List.of(
+                                SqlBody.QUERY,
+                                SqlBody.PARAMS,
+                                SqlBody.QUERIES,
+                                SqlBody.READ_ONLY,
+                                SqlBody.REPLICA,
+                                SqlBody.MIN_LSN))
                         .raw(),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
                         .needs(Permission.CAN_CREATE_DB)
@@ -97,6 +103,8 @@ final class SqlRoutes {
                                 SqlBody.QUERIES,
                                 SqlBody.SCRIPT,
                                 SqlBody.READ_ONLY,
+                                SqlBody.REPLICA,
+                                SqlBody.MIN_LSN,
                                 SqlBody.MAX_ROWS))
                         .raw());
     }
@@ -200,7 +208,7 @@ final class SqlRoutes {
             admitted.set(true);
             return HttpApi.read(http, settings.maxRequestBytes(), materializer).thenCompose(json -> {
                 SqlBody body = new SqlBody(request, json.toArray());
-                SqlLogin as = body.isReadOnly() ? login.with("default_transaction_read_only", "on") : login;
+                SqlLogin as = body.applyTo(login);
                 SqlRequest asked = new SqlRequest(
                         request.flag(ENFORCE_READ_ONLY) ? ReadOnlyMode.requestIn(as) : as, reader.apply(body), egress);
                 return idempotency.claim(body, longest).thenApply(first -> asked);

@@ -108,6 +108,28 @@ class BranchesTest {
     }
 
     @Test
+    void replicasAndLogicalReplicationAreStoredButNotInherited() {
+        assertTrue(API.get(dbs + "/app").json().path("read_dsn").isNull());
+        expect(200, send("PATCH", dbs + "/app", "{'replicas':2,'logical_replication':true}"));
+        for (String wrong : List.of("-1", "6", "1.5", "true", "99999999999")) {
+            assertRefused(400, "from 0 to 5", send("PATCH", dbs + "/app", "{'replicas':" + wrong + "}"));
+        }
+
+        expect(200, send("PUT", dbs + "/app", "{'size':'L2'}"));
+
+        JsonNode listed = API.get(dbs).json().path("items").get(0);
+        assertEquals(2, listed.path("replicas").asInt());
+        assertTrue(listed.path("logical_replication").asBoolean());
+        String withPassword = API.get(dbs + "/app/credentials").text("read_dsn");
+        assertTrue(withPassword.contains(tenantPassword) && withPassword.contains("/app.read?"));
+        assertEquals(
+                withPassword.replace(":" + tenantPassword, ""),
+                listed.path("read_dsn").asText());
+        Answer branch = expect(201, branch("b", "{'database':'app'}"));
+        assertEquals(List.of("0", "false"), List.of(branch.text("replicas"), branch.text("logical_replication")));
+    }
+
+    @Test
     void allowedAddressesAreCheckedStoredAndInherited() {
         String path = dbs + "/app";
         String ranges = "[\"10.0.0.0/8\",\"fd00::/8\"]";

@@ -2,7 +2,10 @@ package io.spg99.gateway.lease;
 
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
@@ -61,6 +64,23 @@ public final class GatewayRegistry {
     /** The holder has used this lease since before this actor was there. */
     public record Keep(String databaseId, LeaseHolder holder, int connections, Lease lease) implements Command {}
 
+    /**
+     * Passes a {@link ReplicaDemand} on to the database.
+     *
+     * @param router receives the database's routes on an actor's thread, until {@link EndDemand}
+     */
+    public record Demand(
+            String databaseId,
+            Consumer<ReplicaRoutes> router,
+            int connections,
+            int active,
+            int waiting,
+            List<String> busy)
+            implements Command {}
+
+    /** The router has no more sessions. */
+    public record EndDemand(Consumer<ReplicaRoutes> router) implements Command {}
+
     /** Renews every lease at once, because the actor that granted it may be gone. Its successor then answers. */
     public enum RenewAll implements Command {
         INSTANCE
@@ -95,6 +115,9 @@ public final class GatewayRegistry {
     private final DatabaseLeases leases;
     private final LeaseMetrics metrics;
     private final Map<String, Entry> databases = new HashMap<>();
+
+    /** The child that receives the routes for each router. */
+    private final Map<Consumer<ReplicaRoutes>, ActorRef<ReplicaRoutes>> routers = new HashMap<>();
 
     private GatewayRegistry(
             ActorContext<Command> context, LeaseSettings settings, DatabaseLeases leases, LeaseMetrics metrics) {
@@ -134,6 +157,9 @@ public final class GatewayRegistry {
             case Keep keep ->
                 child(keep.databaseId())
                         .tell(new GatewayDatabase.Keep(keep.holder(), keep.connections(), keep.lease()));
+            case Demand demand -> onDemand(demand);
+            case EndDemand end ->
+                Optional.ofNullable(routers.remove(end.router())).ifPresent(context::stop);
             case Emptied emptied -> onEmptied(emptied);
             case Leave leave -> {
                 return leave(leave.left());
@@ -149,6 +175,26 @@ public final class GatewayRegistry {
         child(checkout.databaseId())
                 .tell(new GatewayDatabase.Checkout(
                         checkout.holder(), checkout.connections(), checkout.onlyIfAwake(), checkout.since()));
+    }
+
+    private void onDemand(Demand demand) {
+        ActorRef<ReplicaRoutes> replyTo = routers.computeIfAbsent(demand.router(), this::spawnReceiver);
+        leases.demand(
+                demand.databaseId(),
+                new ReplicaDemand(
+                        settings.gateway(),
+                        demand.connections(),
+                        demand.active(),
+                        demand.waiting(),
+                        demand.busy(),
+                        replyTo));
+    }
+
+    private ActorRef<ReplicaRoutes> spawnReceiver(Consumer<ReplicaRoutes> router) {
+        return context.spawnAnonymous(Behaviors.receiveMessage(routes -> {
+            router.accept(routes.withLocations(leases::seen));
+            return Behaviors.same();
+        }));
     }
 
     /** Returns the database's actor for a new lease holder. */

@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * @param connections the read sessions, without those of health checks and exporters
  * @param active      how many of them need a replica to be awake
- * @param waiting     how many of them have waited for a free server connection for some time
+ * @param waiting     how many of them wait for a replica, or have waited for a free server connection for some time
  * @param busy        the IDs of the replicas on which transactions are running
  */
 public record ReplicaDemand(

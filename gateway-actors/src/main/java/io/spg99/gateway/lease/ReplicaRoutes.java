@@ -3,6 +3,7 @@ package io.spg99.gateway.lease;
 import io.spg99.gateway.GatewayMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The replicas of a database, in answer to a {@link ReplicaDemand} and at each change. Each list replaces the one before.
@@ -27,5 +28,17 @@ public record ReplicaRoutes(List<Replica> replicas, boolean starting) implements
 
     public ReplicaRoutes {
         replicas = List.copyOf(replicas);
+    }
+
+    ReplicaRoutes withLocations(UnaryOperator<WriterLocation> change) {
+        return new ReplicaRoutes(
+                replicas.stream()
+                        .map(replica -> new Replica(
+                                replica.id(),
+                                change.apply(replica.location()),
+                                replica.serverConnections(),
+                                replica.usable()))
+                        .toList(),
+                starting);
     }
 }

@@ -22,6 +22,9 @@ final class ClientRelay implements ServerConnection.Receiver {
         /** @return whether the session now has a server connection that is ready for the next request */
         boolean borrow();
 
+        /** Whether the session is pinned to a replica that may begin no transaction now. */
+        boolean waitsForReplica();
+
         /** These steps must run before the next request. */
         void restore(ServerConnection server, List<Step> steps);
 
@@ -50,9 +53,6 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     private final ClientConnection connection;
     private final Channel client;
-    private final PoolTraffic traffic;
-    private final PoolActivity activity;
-    private final PoolFreeze freeze;
 
     private final SessionState state;
     private final SessionStatus status;
@@ -60,6 +60,7 @@ final class ClientRelay implements ServerConnection.Receiver {
     private final ClientOutput output;
     private final SessionProtocol protocol;
     private final Listener listener;
+    private ServerPool pool;
 
     /** A read of the client's channel is in progress. Its end flushes what was forwarded. */
     private boolean reading;
@@ -81,9 +82,11 @@ final class ClientRelay implements ServerConnection.Receiver {
         this.protocol = protocol;
         this.listener = listener;
         client = connection.channel;
-        traffic = pool.traffic();
-        activity = pool.activity();
-        freeze = pool.freeze();
+        this.pool = pool;
+    }
+
+    void movedTo(ServerPool next) {
+        pool = next;
     }
 
     // ---- client to server
@@ -95,8 +98,8 @@ final class ClientRelay implements ServerConnection.Receiver {
             return;
         }
         reading = true;
-        traffic.receivedFromClient(bytes.readableBytes());
-        activity.markActive();
+        pool.traffic().receivedFromClient(bytes.readableBytes());
+        pool.activity().markActive();
         input.append(bytes);
         proceed();
     }
@@ -132,11 +135,17 @@ final class ClientRelay implements ServerConnection.Receiver {
     /** Whether something other than the session's phase keeps its requests from being forwarded. */
     private boolean heldBack() {
         // A freeze also holds a listener. A session that blocks the switchover goes on, as it may end what pins it.
-        boolean frozen =
-                state.is(Phase.ACTIVE) && freeze.holdsTransactions() && !status.running() && !status.blocksSwitchover();
+        boolean frozen = state.is(Phase.ACTIVE)
+                && pool.freeze().holdsTransactions()
+                && !status.running()
+                && !status.blocksSwitchover();
         // A client that does not read its answers begins no further transaction, whose answers would pile up.
         boolean unread = state.is(Phase.IDLE) && !client.isWritable();
-        return frozen || unread || protocol.requests().blocked() || status.flushingNotifications();
+        return frozen
+                || unread
+                || listener.waitsForReplica()
+                || protocol.requests().blocked()
+                || status.flushingNotifications();
     }
 
     /** @return whether another request follows the skipped one */
@@ -282,7 +291,7 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     private void countSent(ByteBuf bytes) {
         if (!connection.fromApi) {
-            traffic.sentToClient(bytes.readableBytes());
+            pool.traffic().sentToClient(bytes.readableBytes());
         }
     }
 }

@@ -4,6 +4,7 @@ import static io.spg99.gateway.wire.PlainRequests.string;
 import static io.spg99.gateway.wire.PlainRequests.stringEnd;
 
 import io.netty.buffer.ByteBuf;
+import io.spg99.gateway.replication.ReplicationCommands;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.SessionMemory;
@@ -60,6 +61,9 @@ final class ClientRequests {
     /** The server connection belongs to this client alone, so nothing is rewritten. */
     private final boolean dedicated;
 
+    /** The client may send replication commands, which must be checked. */
+    private final boolean replicates;
+
     private final RequestTracker tracker;
     private final ResponseQueue responses;
     private final BackendStream answers;
@@ -82,12 +86,14 @@ final class ClientRequests {
             CarriedSession carried,
             SessionMemory memory,
             boolean dedicated,
+            boolean replicates,
             RequestTracker tracker,
             ResponseQueue responses,
             BackendStream answers) {
         this.carried = carried;
         this.memory = memory;
         this.dedicated = dedicated;
+        this.replicates = replicates;
         this.tracker = tracker;
         this.responses = responses;
         this.answers = answers;
@@ -173,6 +179,8 @@ final class ClientRequests {
             } else if (responses.full() || !server.backend().isWritable()) {
                 // A short Bind can cause a long Parse, so the size of the input does not limit what is written.
                 outcome = Outcome.BLOCKED;
+            } else if (replicates && reader.type() == Protocol.QUERY && unit != FrontendReader.Unit.PART) {
+                outcome = onReplicationQuery(unit, in, index);
             } else if (dedicated) {
                 plainRequests.read(unit, in, index);
                 outcome = tracker.terminated() ? Outcome.TERMINATED : Outcome.DONE;
@@ -231,6 +239,35 @@ final class ClientRequests {
     }
 
     // ---- messages
+
+    private Outcome onReplicationQuery(FrontendReader.Unit unit, ByteBuf in, int index) {
+        String head = string(
+                in, index + Protocol.HEADER_BYTES, index + Math.min(reader.length(), ReplicationCommands.HEAD_BYTES));
+        error = ReplicationCommands.refusal(head).orElse(null);
+        if (error != null) {
+            if (unit != FrontendReader.Unit.MESSAGE || head.isEmpty()) {
+                return Outcome.MALFORMED;
+            }
+            // With this first byte the query is a syntax error, so PostgreSQL fails it in order and keeps the session.
+            in.setByte(index + Protocol.HEADER_BYTES, ')');
+            responses.add(answeredWith(error));
+        } else if (unit == FrontendReader.Unit.MESSAGE && !ReplicationCommands.isSql(head)) {
+            // The tracker is not told, because it would report the end of a stream as a commit of unknown outcome.
+            responses.add(ResponseQueue.Kind.QUERY);
+        } else {
+            plainRequests.read(unit, in, index);
+        }
+        return Outcome.DONE;
+    }
+
+    private static ResponseQueue.Expected answeredWith(SqlError refusal) {
+        return new ResponseQueue.Expected(ResponseQueue.Kind.QUERY, false) {
+            @Override
+            protected SqlError replacement() {
+                return refusal;
+            }
+        };
+    }
 
     /** Handles a further part of a large message. */
     private Outcome onPart() {
@@ -431,7 +468,8 @@ final class ClientRequests {
         return unprepared.isPresent();
     }
 
-    private boolean beginsTransaction() {
+    /** Whether the next request would begin a transaction. */
+    boolean beginsTransaction() {
         return allAnswered() && (answers.status() == 0 || answers.status() == Protocol.STATUS_IDLE);
     }
 }

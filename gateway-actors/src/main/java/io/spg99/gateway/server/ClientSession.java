@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             new SqlError("57014", "canceling the wait for the database due to user request");
     private static final SqlError CANCELED_STATEMENT = new SqlError("57014", "canceling statement due to user request");
     private static final SqlError WRITER_LOST = new SqlError("57P01", "the writer was lost; reconnect");
+    private static final SqlError REPLICA_LOST = new SqlError("57P01", "the replica was lost; reconnect");
     private static final SqlError STOPPING =
             new SqlError("57P01", "terminating connection due to administrator command");
     private static final SqlError IDLE_IN_TRANSACTION =
@@ -54,8 +56,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Channel client;
-    private final ServerPool pool;
-    private final ConnectionDispatcher dispatcher;
+
     private final SharedSessionData shared;
     private final boolean dedicated;
     /** Identifies this session to the server connections that it has used. */
@@ -73,6 +74,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private Optional<CancelKeys.Key> key;
 
+    /** Chooses the pool of a read session before each transaction. It is null for a session that uses the writer. */
+    private final @Nullable ReadRouter router;
+
+    /** Only a read session changes its pool, and all of its pools have the same event loop. */
+    private ServerPool pool;
+
+    private ConnectionDispatcher dispatcher;
+
     /**
      * @param parameters the startup packet, as a dedicated backend gets it
      * @param base       the settings that the startup packet asks for
@@ -81,11 +90,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     ClientSession(
             ClientConnection connection,
             ServerPool pool,
+            @Nullable ReadRouter router,
             Map<String, String> parameters,
             Settings base,
             boolean dedicated) {
         this.connection = connection;
         this.pool = pool;
+        this.router = router;
         this.dedicated = dedicated;
         gateway = connection.gateway;
         client = connection.channel;
@@ -97,8 +108,16 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         input = new ClientInput(client);
         output = new ClientOutput(connection);
         int preparedPerServer = gateway.settings().pool().preparedPerServer();
-        protocol = new SessionProtocol(shared, preparedPerServer, dedicated, carried, memory, state, output);
-        listen = new ListenState(pool.freeze(), dispatcher.listenRestore());
+        protocol = new SessionProtocol(
+                shared,
+                preparedPerServer,
+                dedicated,
+                parameters.containsKey(LoginRequest.REPLICATION),
+                carried,
+                memory,
+                state,
+                output);
+        listen = new ListenState(() -> this.pool);
         status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
         relay = new ClientRelay(connection, pool, state, status, input, output, protocol, this);
         key = Optional.of(gateway.cancelKeys().register(this));
@@ -140,6 +159,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             end();
             return;
         }
+        if (router != null) {
+            usePool(router.join(this));
+        }
         pool.join(this);
         carried.joined();
         long startupBytes = Settings.bytes(status.parameters()) + carried.base().bytes();
@@ -161,10 +183,43 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
     }
 
+    // ---- changing the pool of a read session
+
+    ServerPool pool() {
+        return pool;
+    }
+
+    private void usePool(ServerPool next) {
+        pool = next;
+        dispatcher = next.dispatcher();
+        relay.movedTo(next);
+    }
+
+    /** Moves a session that has no server connection. If it waits for one, it goes on waiting in the other pool. */
+    void moveTo(ServerPool next) {
+        if (next == pool) {
+            return;
+        }
+        pool.leave(this);
+        usePool(next);
+        next.join(this);
+        if (state.is(Phase.WAITING)) {
+            dispatcher.enqueue(this);
+        }
+    }
+
+    @Override
+    public boolean waitsForReplica() {
+        return router != null && status.pinnedBetweenTransactions() && router.isWithdrawn(pool);
+    }
+
     // ---- getting a server connection
 
     @Override
     public boolean borrow() {
+        if (router != null) {
+            moveTo(router.poolForTransaction(this));
+        }
         ServerConnection free = dispatcher.take(this);
         if (free == null) {
             waitForServer();
@@ -269,6 +324,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
                     connection.inDatabase);
             discard(server);
             fail(refusals.getFirst().error());
+            return;
+        }
+        Optional<SqlError> behind = SessionRestore.minLsnError(refusals);
+        if (behind.isPresent()) {
+            // Without this setting the client could miss its own writes and not know it.
+            discard(server);
+            fail(behind.get());
             return;
         }
         Optional<SqlError> roleError = SessionRestore.roleError(refusals);
@@ -468,7 +530,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.IDLE);
             relay.proceed();
         } else {
-            abort(WRITER_LOST);
+            abortWithServer();
         }
     }
 
@@ -480,7 +542,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             state.become(Phase.IDLE);
             relay.proceed();
         } else {
-            abort(WRITER_LOST);
+            abortWithServer();
         }
     }
 
@@ -489,7 +551,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
         ServerConnection server = state.server();
-        if (!state.is(Phase.ACTIVE) || server == null || !protocol.backendBusy()) {
+        if (!state.is(Phase.ACTIVE) || server == null || !protocol.backendBusy() || isInterruptibleConsumer()) {
             end();
             return;
         }
@@ -499,6 +561,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         server.backend().setReading(true);
         long grace = gateway.settings().times().abandonedQueryGrace().toMillis();
         pool.loop().schedule(() -> onAbandonedTooLong(server), grace, TimeUnit.MILLISECONDS);
+    }
+
+    /** Nobody waits for the end of a stream, because it has none. Its slot must be free when the consumer returns. */
+    private boolean isInterruptibleConsumer() {
+        return status.replicates() && !protocol.mayCommit();
     }
 
     private void onAbandonedTooLong(ServerConnection server) {
@@ -529,13 +596,16 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     @Override
     public void databaseDeleted() {
         if (!state.is(Phase.CLOSED)) {
-            abort(WRITER_LOST);
+            abortWithServer();
         }
     }
 
     /** Called repeatedly while the Gateway prepares to stop. Ends the session if it is between two transactions. */
     void leaveIfIdle() {
-        if (status.betweenTransactions() || state.is(Phase.JOINING) || state.is(Phase.ABANDONED)) {
+        if (status.betweenTransactions()
+                || state.is(Phase.JOINING)
+                || state.is(Phase.ABANDONED)
+                || isInterruptibleConsumer()) {
             shutdown();
         }
     }
@@ -549,10 +619,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
     }
 
+    private void abortWithServer() {
+        abort(pool.servesReplica() ? REPLICA_LOST : WRITER_LOST);
+    }
+
     /** Ends the session whatever is in flight. If that may be a commit, the client is told so in place of the error. */
     private void abort(SqlError error) {
         if (protocol.takesFinalError()) {
-            fail(protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
+            fail(router == null && protocol.mayCommit() ? ClientRelay.COMMIT_UNKNOWN : error);
         } else {
             LOG.info("session {}: closed with the backend connection{}", connection.id, connection.inDatabase);
             end();
@@ -587,6 +661,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         if (before != Phase.JOINING) {
             pool.leave(this);
+            if (router != null) {
+                router.leave(this);
+            }
         }
     }
 

@@ -234,7 +234,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             if (owner == null || sessions.contains(owner)) {
                 limits.onRefused(owner, error);
             }
-        } else if (error.sqlState().equals(TOO_MANY_CONNECTIONS)) {
+        } else if (error.sqlState().equals(TOO_MANY_CONNECTIONS) && !isForConsumer(server)) {
             opener.serverFull(error);
             requeueOwner(server);
         } else {
@@ -242,6 +242,12 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             List<PooledSession> refused = owner != null ? List.of(owner) : waiting.sharing();
             refused.forEach(session -> session.fail(error));
         }
+    }
+
+    /** Consumers have a limit of their own in the server. Reaching it must not delay the pool's other sessions. */
+    private static boolean isForConsumer(ServerConnection server) {
+        PooledSession owner = server.owner();
+        return owner != null && owner.status().replicates();
     }
 
     @Override

@@ -427,8 +427,15 @@ final class ConsoleSession extends ByteToMessageDecoder {
                         .toList());
     }
 
+    /** Sums up the pools of each database's writer and replicas. */
+    private static List<PoolLook> byDatabase(List<Seen> seen) {
+        Map<String, PoolLook> merged = new LinkedHashMap<>();
+        seen.forEach(one -> merged.merge(one.look().databaseId(), one.look(), PoolLook::plus));
+        return List.copyOf(merged.values());
+    }
+
     private Consumer<ByteBuf> show(Subject subject, List<Seen> seen, BitSet binary) {
-        List<PoolLook> pools = seen.stream().map(Seen::look).toList();
+        List<PoolLook> pools = byDatabase(seen);
         int clients = pools.stream().mapToInt(pool -> pool.clients().size()).sum();
         int servers = pools.stream().mapToInt(pool -> pool.servers().size()).sum();
         Map<String, Integer> lists = new LinkedHashMap<>();
@@ -464,7 +471,7 @@ final class ConsoleSession extends ByteToMessageDecoder {
         List<Seen> meant = seen.stream()
                 .filter(one -> act.target().map(one.look()::is).orElse(true))
                 .toList();
-        if (act.target().isPresent() && meant.size() != 1) {
+        if (act.target().isPresent() && byDatabase(meant).size() != 1) {
             String name = act.target().get();
             SqlError error = meant.isEmpty()
                     ? new SqlError(

@@ -47,14 +47,32 @@ final class DatabasePools {
     /** For a client that comes now; it counts until {@link ServerPool#clientGone}. */
     synchronized ServerPool choose(GatewayContext gateway, String databaseId, Map<String, String> login) {
         ServerPool chosen = pools.stream()
+                .filter(pool -> !pool.readOnly())
                 .min(Comparator.comparingInt(ServerPool::clients))
-                .filter(least -> least.clients() < CLIENTS_PER_THREAD || pools.size() >= maxPools)
-                .orElseGet(() -> add(new ServerPool(gateway, this, freeLoop(), databaseId, login)));
+                .filter(least -> least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
+                .orElseGet(() -> add(new ServerPool(
+                        new PoolContext(
+                                gateway,
+                                freeLoop(),
+                                databaseId,
+                                login,
+                                new SharedSessionData(budgets),
+                                Optional.empty()),
+                        this)));
         chosen.clientComes();
         return chosen;
     }
 
-    private ServerPool add(ServerPool pool) {
+    /** Counts all but the read-only pool, which takes nothing from the size of the others. */
+    private int ordinaryPools() {
+        int count = 0;
+        for (ServerPool pool : pools) {
+            count += pool.readOnly() ? 0 : 1;
+        }
+        return count;
+    }
+
+    ServerPool add(ServerPool pool) {
         pools.add(pool);
         return pool;
     }
@@ -116,7 +134,7 @@ final class DatabasePools {
 
     /** What each pool may have of so many. */
     int share(int connections) {
-        int sharers = Math.max(1, pools.size());
+        int sharers = Math.max(1, ordinaryPools());
         return (connections + sharers - 1) / sharers;
     }
 

@@ -1,13 +1,14 @@
 package io.spg99.gateway.server;
 
+import java.util.function.Supplier;
+
 /**
  * One session's part in moving its LISTEN channels to another writer without losing a notification. Before the move it
  * takes all notifications from the old writer. After the move the pool waits until it listens on the new one.
  */
 final class ListenState {
 
-    private final PoolFreeze poolFreeze;
-    private final ListenRestore poolRestore;
+    private final Supplier<ServerPool> pool;
 
     /** The last freeze before which all notifications were delivered. */
     private int flushedFreeze;
@@ -16,9 +17,9 @@ final class ListenState {
     /** The pool waits for this session to listen again. */
     private boolean restoring;
 
-    ListenState(PoolFreeze poolFreeze, ListenRestore poolRestore) {
-        this.poolFreeze = poolFreeze;
-        this.poolRestore = poolRestore;
+    /** @param pool returns the session's current pool */
+    ListenState(Supplier<ServerPool> pool) {
+        this.pool = pool;
     }
 
     boolean flushing() {
@@ -38,7 +39,7 @@ final class ListenState {
         server.run("", result -> {
             flushing = false;
             flushedFreeze = freeze;
-            poolFreeze.reportDraining();
+            pool.get().freeze().reportDraining();
             whenFlushed.run();
         });
     }
@@ -56,14 +57,14 @@ final class ListenState {
     void beginRestore() {
         if (!restoring) {
             restoring = true;
-            poolRestore.restoreBegins();
+            pool.get().dispatcher().listenRestore().restoreBegins();
         }
     }
 
     void endRestore() {
         if (restoring) {
             restoring = false;
-            poolRestore.restoreEnds();
+            pool.get().dispatcher().listenRestore().restoreEnds();
         }
     }
 }

@@ -6,13 +6,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.spg99.gateway.login.ApiMark;
-import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramExchange;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
-import io.spg99.gateway.session.Settings;
-import io.spg99.gateway.session.StartupOptions;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.FrameDecoder;
 import io.spg99.gateway.wire.SaslMessages;
@@ -21,12 +18,9 @@ import io.spg99.gateway.wire.SqlError;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -40,21 +34,10 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     private static final int NONCE_BYTES = 18;
 
-    private static final String POOL_MODE = "spg99.pool_mode";
-
-    /** Values of the parameter "replication" that ask for an ordinary connection. */
-    private static final Set<String> NO_REPLICATION = Set.of("false", "off", "no", "0", "f", "n");
-
     static final SqlError DIRECTORY_UNAVAILABLE =
             new SqlError("57P03", "logins cannot be checked at the moment", "Retry in a few seconds.");
     static final SqlError TOO_MANY =
             new SqlError("53300", "sorry, too many clients already", "Retry when other connections have ended.");
-
-    private static final SqlError NO_REPLICATION_HERE = new SqlError(
-            "0A000",
-            "replication connections are not supported",
-            "The platform manages the WAL and the copies of a database itself. To copy data elsewhere, use"
-                    + " pg_dump or COPY. To follow changes, use a trigger that writes them to a table, and LISTEN.");
 
     private enum State {
         ASKING_DIRECTORY,
@@ -68,6 +51,7 @@ final class LoginHandler extends ByteToMessageDecoder {
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Map<String, String> parameters;
+    private final LoginRequest request;
     private final FrameDecoder frames;
     private final String user;
     private final String database;
@@ -81,9 +65,9 @@ final class LoginHandler extends ByteToMessageDecoder {
         this.gateway = connection.gateway;
         this.parameters = parameters;
         frames = new FrameDecoder(gateway.settings().limits().loginMessage());
-        user = parameters.getOrDefault("user", "");
-        String named = parameters.getOrDefault("database", "");
-        database = named.isEmpty() ? user : named;
+        request = new LoginRequest(parameters);
+        user = request.user();
+        database = request.database();
     }
 
     @Override
@@ -92,9 +76,9 @@ final class LoginHandler extends ByteToMessageDecoder {
             connection.fatal(new SqlError("28000", "no PostgreSQL user name specified in startup packet"));
             return;
         }
-        String replication = parameters.getOrDefault("replication", "off").toLowerCase(Locale.ROOT);
-        if (!NO_REPLICATION.contains(replication)) {
-            connection.fatal(NO_REPLICATION_HERE);
+        Optional<SqlError> refusal = request.refusal();
+        if (refusal.isPresent()) {
+            connection.fatal(refusal.get());
             return;
         }
         if (database.equals(TenantDirectory.CONSOLE)) {
@@ -289,6 +273,15 @@ final class LoginHandler extends ByteToMessageDecoder {
                             + " failed."));
             return;
         }
+        if (found != null && request.wantsReplication() && !found.logicalReplication()) {
+            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+            connection.fatal(new SqlError(
+                    "0A000",
+                    "logical replication is off for database \"" + database + "\"",
+                    "Turn it on with 'spg99 db set TENANT/" + database
+                            + " --logical-replication on'. For a single copy, use pg_dump."));
+            return;
+        }
         boolean room = connection.loggedIn();
         if (found == null || !room) {
             connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
@@ -296,16 +289,7 @@ final class LoginHandler extends ByteToMessageDecoder {
                     found == null ? new SqlError("3D000", "database \"" + database + "\" does not exist") : TOO_MANY);
             return;
         }
-        Map<String, String> forBackend = new LinkedHashMap<>(parameters);
-        forBackend.remove("replication");
-        // Some drivers send every URI parameter that they do not know to the server.
-        forBackend.remove("sslrootcert");
-        forBackend.put("user", known.pgUser());
-        forBackend.put("database", database);
-        Map<String, String> login = Map.of("user", known.owner(), "database", database);
-        ServerPool pool = gateway.pools().of(gateway, found.id(), login);
-        connection.channel.closeFuture().addListener(closed -> pool.clientGone());
-        ClientSession session = session(pool, found.poolMode(), forBackend, known.isOwner());
+        ClientSession session = session(known, found);
         connection.attach(session);
         // Early, so that notices may follow while the database wakes.
         connection.send(out -> {
@@ -319,23 +303,19 @@ final class LoginHandler extends ByteToMessageDecoder {
         ctx.pipeline().replace(this, "session", session);
     }
 
-    /**
-     * Its settings are carried from one server connection to another, unless it asks for one of its own or is none of the owner's,
-     * whose role the pool's connections have.
-     */
-    private ClientSession session(ServerPool pool, PoolMode usual, Map<String, String> forBackend, boolean owner) {
-        Map<String, String> direct = new LinkedHashMap<>(forBackend);
-        direct.keySet().removeAll(List.of("user", "database", "options"));
-        // Switches other than settings are for PostgreSQL itself to understand.
-        Optional<Map<String, String>> options = StartupOptions.parse(forBackend.getOrDefault("options", ""));
-        PoolMode mode = Optional.ofNullable(direct.get(POOL_MODE))
-                .or(() -> options.map(settings -> settings.get(POOL_MODE)))
-                .flatMap(PoolMode::parse)
-                .orElse(usual);
-        boolean dedicated = !owner || options.isEmpty() || mode == PoolMode.SESSION;
-        Map<String, String> settings = new LinkedHashMap<>(options.orElse(Map.of()));
-        settings.putAll(direct);
-        return new ClientSession(connection, pool, forBackend, Settings.of(settings), dedicated);
+    private ClientSession session(Tenant known, TenantDirectory.Database found) {
+        // Shared server connections have the owner's role.
+        boolean dedicated = !known.isOwner() || request.needsOwnConnection(found.poolMode());
+        Map<String, String> shared = request.sharedLogin(known.owner());
+        Map<String, String> own = request.ownLogin(known.pgUser());
+        if (request.wantsReplica()) {
+            ReadRouter router = gateway.pools().routerOf(gateway, found.id(), shared);
+            connection.channel.closeFuture().addListener(closed -> router.clientGone());
+            return new ClientSession(connection, router.waitingPool(), router, own, request.settings(), dedicated);
+        }
+        ServerPool pool = gateway.pools().of(gateway, found.id(), shared);
+        connection.channel.closeFuture().addListener(closed -> pool.clientGone());
+        return new ClientSession(connection, pool, null, own, request.settings(), dedicated);
     }
 
     @Override

@@ -3,25 +3,46 @@ package io.spg99.gateway.server;
 import io.netty.channel.EventLoop;
 import io.spg99.gateway.lease.GatewayRegistry;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What all parts of one pool share.
  *
  * @param loop  the event loop to which the pool, its clients and its backends are confined
  * @param login the startup parameters of shared server connections
+ * @param replica what stands in for the registry if the pool does not use the writer
  */
 record PoolContext(
         GatewayContext gateway,
         EventLoop loop,
         String databaseId,
         Map<String, String> login,
-        SharedSessionData shared) {
+        SharedSessionData shared,
+        Optional<ReplicaPool> replica) {
+
+    /** Identifies the server. The pools of one server share its limit of connections. */
+    String server() {
+        return replica.map(known -> databaseId + "/" + known.id()).orElse(databaseId);
+    }
+
+    /** Whether the pool belongs to a {@link ReadRouter}. */
+    boolean readOnly() {
+        return login.containsKey(LoginRequest.READ_ONLY);
+    }
+
+    PoolContext at(ReplicaPool other) {
+        return new PoolContext(gateway, loop, databaseId, login, shared, Optional.of(other));
+    }
 
     GatewaySettings.Pool limits() {
         return gateway.settings().pool();
     }
 
     void tell(GatewayRegistry.Command command) {
-        gateway.registry().tell(command);
+        if (replica.isPresent()) {
+            replica.get().onLeaseRequest(command);
+        } else {
+            gateway.registry().tell(command);
+        }
     }
 }

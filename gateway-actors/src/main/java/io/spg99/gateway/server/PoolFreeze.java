@@ -128,12 +128,15 @@ final class PoolFreeze {
         int running = 0;
         int pinned = 0;
         List<PooledSession> listeners = new ArrayList<>();
+        List<PooledSession> consumers = new ArrayList<>();
         for (ServerConnection server : connections) {
             PooledSession user = server.session();
             if (user == null) {
                 continue;
             }
-            if (user.status().running()) {
+            if (user.status().replicates()) {
+                consumers.add(user);
+            } else if (user.status().running()) {
                 running++;
             } else if (user.status().blocksSwitchover()) {
                 pinned++;
@@ -147,6 +150,10 @@ final class PoolFreeze {
             int number = freeze.orElseThrow().freeze();
             listeners.forEach(listener -> listener.flushNotifications(number));
             running = listeners.size();
+        }
+        if (running + pinned == 0 && freeze.isPresent()) {
+            // A stream never ends by itself, and PostgreSQL's shutdown would wait for its consumer.
+            consumers.forEach(consumer -> context.loop().execute(consumer::shutdown));
         }
         if (running + pinned == 0) {
             pendingPauses.forEach(drained -> drained.complete(true));

@@ -37,7 +37,7 @@ final class PoolLease {
     private final LeaseHolder holder;
     private final PoolActivity activity;
 
-    private State state = State.NONE;
+    private State state;
     /** Present exactly in the state HELD. */
     private @Nullable Lease lease;
 
@@ -45,6 +45,8 @@ final class PoolLease {
         this.context = context;
         this.holder = holder;
         this.activity = activity;
+        // A replica's pool exists before any session wants it, and opens when the first one joins.
+        state = context.replica().isPresent() ? State.CLOSED : State.NONE;
     }
 
     private void become(State next, @Nullable Lease held) {

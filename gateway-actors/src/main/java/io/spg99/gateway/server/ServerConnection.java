@@ -71,6 +71,11 @@ final class ServerConnection implements BackendConnection.Listener {
 
     private static final String STANDBY = "in_hot_standby";
 
+    private static final SqlError NOT_READ_ONLY = new SqlError(
+            "0A000",
+            "no replica is available, and the writer cannot enforce a read-only session",
+            "Its node runs an older release, or lacks the library spg99_read_only. Use the ordinary DSN.");
+
     private final PoolContext pool;
     private final Listener listener;
     /** The dedicated session that this connection was opened for and ends with; null for a shared connection. */
@@ -381,8 +386,16 @@ final class ServerConnection implements BackendConnection.Listener {
     public void loggedIn(ByteBuf forClient) {
         connected = true;
         Map<String, String> parameters = BackendLogin.parameters(forClient);
-        // The server may have been a standby at the login, but it is the writer by the time it is used.
-        parameters.replace(STANDBY, "off");
+        if (pool.replica().isEmpty()) {
+            if (pool.readOnly() && !"on".equals(parameters.get(LoginRequest.READ_ONLY))) {
+                forClient.release();
+                backend().terminate();
+                refused(NOT_READ_ONLY);
+                return;
+            }
+            // The server may have been a standby at the login, but it is the writer by the time it is used.
+            parameters.replace(STANDBY, "off");
+        }
         reported = pool.shared().values().only(parameters);
         onReport(backend().firstReport());
         if (owner == null) {

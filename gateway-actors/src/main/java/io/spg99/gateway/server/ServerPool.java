@@ -49,18 +49,12 @@ final class ServerPool implements LeaseHolder {
     /** Closes the pool some time after its last session has left. */
     private @Nullable Future<?> linger;
 
-    ServerPool(
-            GatewayContext gateway,
-            DatabasePools database,
-            EventLoop loop,
-            String databaseId,
-            Map<String, String> login) {
+    ServerPool(PoolContext context, DatabasePools database) {
+        this.context = context;
         this.database = database;
-        SharedSessionData shared = new SharedSessionData(database.budgets());
-        context = new PoolContext(gateway, loop, databaseId, login, shared);
         Set<PooledSession> view = Collections.unmodifiableSet(sessions);
         siblings = new SiblingPools(database, this);
-        traffic = new PoolTraffic(databaseId, gateway.pools());
+        traffic = new PoolTraffic(context.databaseId(), context.gateway().pools());
         activity = new PoolActivity(context, this, view);
         lease = new PoolLease(context, this, activity);
         connections = new PoolConnections(database, () -> freeze().reportDraining());
@@ -71,6 +65,22 @@ final class ServerPool implements LeaseHolder {
 
     EventLoop loop() {
         return context.loop();
+    }
+
+    boolean readOnly() {
+        return context.readOnly();
+    }
+
+    boolean servesReplica() {
+        return context.replica().isPresent();
+    }
+
+    boolean isClosed() {
+        return lease.isClosed();
+    }
+
+    int sessionCount() {
+        return sessions.size();
     }
 
     SharedSessionData sharedData() {
@@ -125,7 +135,7 @@ final class ServerPool implements LeaseHolder {
     void join(PooledSession session) {
         if (lease.isClosed()) {
             lease.reopen();
-            context.gateway().pools().restore(context.databaseId(), database, this);
+            context.gateway().pools().restore(context.server(), database, this);
         }
         if (linger != null) {
             linger.cancel(false);
@@ -177,7 +187,7 @@ final class ServerPool implements LeaseHolder {
 
     private void close() {
         traffic.publish();
-        context.gateway().pools().remove(context.databaseId(), database, this);
+        context.gateway().pools().remove(context.server(), database, this);
         if (tick != null) {
             tick.cancel(false);
             tick = null;

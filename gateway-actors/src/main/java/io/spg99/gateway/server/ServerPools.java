@@ -6,8 +6,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The pools of one Gateway, by database. */
@@ -17,7 +19,11 @@ final class ServerPools {
     private final int threads;
     private final SessionMemory.Budgets budgets =
             SessionMemory.Budgets.ofHeap(Runtime.getRuntime().maxMemory());
+
+    /** By {@link PoolContext#server}. */
     private final Map<String, DatabasePools> pools = new ConcurrentHashMap<>();
+
+    private final Map<String, ReadRouter> routers = new ConcurrentHashMap<>();
     /** Since somebody last took it; pools add to it every now and then. */
     private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
 
@@ -32,16 +38,53 @@ final class ServerPools {
 
     /** For a client that comes now; it counts until {@link ServerPool#clientGone}. From any thread. */
     ServerPool of(GatewayContext gateway, String databaseId, Map<String, String> login) {
+        return ofWriter(gateway, databaseId, all -> all.choose(gateway, databaseId, login));
+    }
+
+    /** Adds a pool for read sessions that use the writer. It shares the limit of the writer's other pools. */
+    ServerPool addReadOnly(PoolContext context) {
+        return ofWriter(context.gateway(), context.databaseId(), all -> all.add(new ServerPool(context, all)));
+    }
+
+    private ServerPool ofWriter(GatewayContext gateway, String databaseId, Function<DatabasePools, ServerPool> choice) {
         AtomicReference<ServerPool> chosen = new AtomicReference<>();
         pools.compute(databaseId, (id, known) -> {
-            GatewaySettings.Pool limits = gateway.settings().pool();
-            DatabasePools all = known == null
-                    ? new DatabasePools(loops, threads, limits.size(), budgets.share(limits.statementBytes()))
-                    : known;
-            chosen.set(all.choose(gateway, id, login));
+            DatabasePools all = known == null ? newGroup(gateway) : known;
+            chosen.set(choice.apply(all));
             return all;
         });
         return chosen.get();
+    }
+
+    /** Returns an empty group for the pools of one server. */
+    DatabasePools newGroup(GatewayContext gateway) {
+        return new DatabasePools(loops, threads, gateway.settings().pool().size(), newBudgets(gateway));
+    }
+
+    private SessionMemory.Budgets newBudgets(GatewayContext gateway) {
+        return budgets.share(gateway.settings().pool().statementBytes());
+    }
+
+    /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. From any thread. */
+    ReadRouter routerOf(GatewayContext gateway, String databaseId, Map<String, String> login) {
+        return routers.compute(databaseId, (id, known) -> {
+            ReadRouter router = known == null
+                    ? ReadRouter.start(new PoolContext(
+                            gateway,
+                            loops.get(),
+                            id,
+                            login,
+                            new SharedSessionData(newBudgets(gateway)),
+                            Optional.empty()))
+                    : known;
+            router.clientComes();
+            return router;
+        });
+    }
+
+    /** Forgets the database's router and returns true, unless that router has a client. */
+    boolean removeUnusedRouter(String databaseId) {
+        return routers.computeIfPresent(databaseId, (id, router) -> router.hasClients() ? router : null) == null;
     }
 
     /** The bytes that count against the budgets for sessions. */
@@ -58,7 +101,7 @@ final class ServerPools {
         return pools.values().stream().flatMap(some -> some.all().stream()).toList();
     }
 
-    /** By database. */
+    /** Returns one group for each writer and each replica. */
     Collection<DatabasePools> databases() {
         return List.copyOf(pools.values());
     }
@@ -77,14 +120,14 @@ final class ServerPools {
     }
 
     /** It serves again. Should the database have others by now, all serve. */
-    void restore(String databaseId, DatabasePools own, ServerPool pool) {
-        pools.compute(databaseId, (id, known) -> {
+    void restore(String server, DatabasePools own, ServerPool pool) {
+        pools.compute(server, (id, known) -> {
             own.restore(pool);
             return known == null ? own : known;
         });
     }
 
-    void remove(String databaseId, DatabasePools own, ServerPool pool) {
-        pools.compute(databaseId, (id, known) -> own.remove(pool) && known == own ? null : known);
+    void remove(String server, DatabasePools own, ServerPool pool) {
+        pools.compute(server, (id, known) -> own.remove(pool) && known == own ? null : known);
     }
 }

@@ -32,6 +32,7 @@ final class SessionProtocol implements BackendStream.Listener {
             SharedSessionData shared,
             int preparedPerServer,
             boolean dedicated,
+            boolean replicates,
             CarriedSession carried,
             SessionMemory memory,
             SessionState state,
@@ -40,8 +41,8 @@ final class SessionProtocol implements BackendStream.Listener {
         this.carried = carried;
         this.state = state;
         this.output = output;
-        requests =
-                new ClientRequests(shared, preparedPerServer, carried, memory, dedicated, tracker, responses, answers);
+        requests = new ClientRequests(
+                shared, preparedPerServer, carried, memory, dedicated, replicates, tracker, responses, answers);
         effects = requests.effects();
     }
 

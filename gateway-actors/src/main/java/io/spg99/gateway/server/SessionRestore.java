@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.session.CarriedSession;
+import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.Step;
 import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlError;
@@ -31,6 +32,7 @@ final class SessionRestore {
     private static final String LIMIT = "statement_timeout";
 
     private static final String TIMED_OUT = "57014";
+    private static final String NOT_REPLAYED = "55000";
     private static final int TRIES = 5;
 
     private final ServerConnection on;
@@ -73,6 +75,18 @@ final class SessionRestore {
                 .findFirst();
     }
 
+    /** The error of a replica that has not replayed the session's {@link Settings#MIN_LSN}. */
+    static Optional<SqlError> minLsnError(List<Refusal> refusals) {
+        return refusals.stream()
+                .filter(refusal -> isMinLsn(refusal.step()))
+                .map(Refusal::error)
+                .findFirst();
+    }
+
+    private static boolean isMinLsn(Step step) {
+        return step.kind() == Step.Kind.SETTING && step.name().equals(Settings.MIN_LSN);
+    }
+
     /** @param whenDone receives the refused steps; it is never called if the connection is lost */
     static void run(ServerConnection on, CarriedSession session, List<Step> steps, Consumer<List<Refusal>> whenDone) {
         new SessionRestore(on, session.restored(LIMIT), whenDone).together(steps);
@@ -97,7 +111,12 @@ final class SessionRestore {
             return;
         }
         attempt(queries.getFirst(), result -> {
-            if (result.failed()) {
+            Optional<SqlError> behind =
+                    result.error().filter(error -> error.sqlState().equals(NOT_REPLAYED));
+            if (behind.isPresent() && isMinLsn(steps.getFirst())) {
+                // A second attempt would double the wait.
+                whenDone.accept(List.of(new Refusal(steps.getFirst(), behind.get())));
+            } else if (result.failed()) {
                 oneByOne(steps);
             } else {
                 next(queries.subList(1, queries.size()), steps);

@@ -100,6 +100,10 @@ final class SessionState {
         phase = next;
     }
 
+    long waitingSinceNanos() {
+        return waitingSinceNanos;
+    }
+
     long waitedNanos() {
         return System.nanoTime() - waitingSinceNanos;
     }

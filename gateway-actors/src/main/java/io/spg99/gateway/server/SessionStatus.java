@@ -46,7 +46,7 @@ final class SessionStatus {
         this.output = output;
         this.protocol = protocol;
         this.listen = listen;
-        counted = !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
+        counted = replicates() || !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
     }
 
     // ---- fixed at the login
@@ -63,6 +63,11 @@ final class SessionStatus {
     /** Session mode: the session has a server connection of its own for as long as it lasts. */
     boolean dedicated() {
         return dedicated;
+    }
+
+    /** Whether this is a replication connection. Such a session is always dedicated. */
+    boolean replicates() {
+        return parameters.containsKey(LoginRequest.REPLICATION);
     }
 
     /** Whether the session counts as activity of the database. */
@@ -97,6 +102,10 @@ final class SessionStatus {
         return dedicated || !carried.held().isEmpty();
     }
 
+    long waitingSinceNanos() {
+        return state.waitingSinceNanos();
+    }
+
     long waitedNanos() {
         return state.waitedNanos();
     }
@@ -110,6 +119,19 @@ final class SessionStatus {
             case ACTIVE -> listen.flushing() || !protocol.transactionOver();
             case JOINING, IDLE, WAITING, CLOSED -> false;
         };
+    }
+
+    boolean waits() {
+        return state.is(Phase.WAITING);
+    }
+
+    /** Whether the session's next request would begin a transaction on the server connection that it is pinned to. */
+    boolean pinnedBetweenTransactions() {
+        return state.is(Phase.ACTIVE) && pinned() && protocol.requests().beginsTransaction();
+    }
+
+    boolean hasUnforwardedInput() {
+        return input.isReadable();
     }
 
     boolean idleInTransaction() {

@@ -168,12 +168,17 @@ public final class CarriedSession {
             return List.of();
         }
         List<Step> steps = new ArrayList<>();
-        server.settings()
-                .changesTo(settings)
-                .forEach(change -> steps.add(new Step(
+        for (Settings.Change change : server.settings().changesTo(settings)) {
+            if (change.name().equals(Settings.MIN_LSN)) {
+                // It comes first, because the other steps may name a role or a table that the client has just created.
+                steps.addFirst(new Step(Step.Kind.SETTING, change.name(), settings.minLsnStatement()));
+            } else {
+                steps.add(new Step(
                         change.decidesRights() ? Step.Kind.ROLE : Step.Kind.SETTING,
                         change.name(),
-                        "SELECT " + change.call())));
+                        "SELECT " + change.call()));
+            }
+        }
         server.prepared().forEach((name, text) -> {
             if (!text.equals(prepared.texts().get(name))) {
                 steps.add(new Step(Step.Kind.OTHER, "", "DEALLOCATE " + quoted(name)));

@@ -29,6 +29,9 @@ public final class Settings {
             "lc_monetary",
             "array_nulls");
 
+    /** Setting this parameter waits until a replica has replayed the WAL up to its value. */
+    public static final String MIN_LSN = "spg99.min_lsn";
+
     private static final String ROLE = "role";
 
     /** The owner may set and reset these, but a role that it has switched to may not. */
@@ -99,6 +102,12 @@ public final class Settings {
             }
         }
         return folded.toString();
+    }
+
+    /** Returns the statement that sets {@link #MIN_LSN}. A SELECT would wait with a snapshot, which can block replay. */
+    String minLsnStatement() {
+        String value = values.get(MIN_LSN);
+        return value == null ? "RESET " + MIN_LSN : "SET " + MIN_LSN + " = " + literal(value);
     }
 
     public Settings without(String name) {

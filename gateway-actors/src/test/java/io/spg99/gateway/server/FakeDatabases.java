@@ -3,6 +3,8 @@ package io.spg99.gateway.server;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.lease.ReplicaDemand;
+import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.lease.WriterLocation;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,13 +24,15 @@ final class FakeDatabases implements DatabaseLeases {
     private final List<ActorRef<LeaseEvent>> waiting = new ArrayList<>();
     private Optional<LeaseEvent> answer = Optional.empty();
     private int generation = 2;
+    private Optional<ReplicaDemand> demand = Optional.empty();
+    private Optional<ReplicaRoutes> routes = Optional.of(ReplicaRoutes.NONE);
     private int serverConnections = 50;
 
     FakeDatabases(int writerPort) {
         this.writerPort = writerPort;
     }
 
-    private static WriterLocation at(int port) {
+    static WriterLocation at(int port) {
         return new WriterLocation("127.0.0.1", port, Optional.empty());
     }
 
@@ -39,6 +43,26 @@ final class FakeDatabases implements DatabaseLeases {
             waiting.add(acquire.replyTo());
             answer.ifPresent(acquire.replyTo()::tell);
         }
+    }
+
+    @Override
+    public synchronized void demand(String databaseId, ReplicaDemand next) {
+        demand = Optional.of(next);
+        routes.ifPresent(next.replyTo()::tell);
+    }
+
+    synchronized Optional<ReplicaDemand> lastDemand() {
+        return demand;
+    }
+
+    /** Sends these routes now and in each later answer. Without routes, the database stops answering. */
+    synchronized void route(Optional<ReplicaRoutes> next) {
+        routes = next;
+        demand.ifPresent(last -> routes.ifPresent(last.replyTo()::tell));
+    }
+
+    synchronized void freeze() {
+        waiting.getLast().tell(new LeaseEvent.Frozen(generation, 1, Duration.ofMinutes(10), Optional.empty()));
     }
 
     /** Share of the next grants. */

@@ -178,7 +178,8 @@ final class GatewayFixture {
                 VERIFIER.toStored(),
                 Map.of(
                         TestPostgres.DATABASE,
-                        new TenantDirectory.Database("db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed),
+                        new TenantDirectory.Database(
+                                "db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed, false, true),
                         PARENT,
                         new TenantDirectory.Database("db-0", poolMode)));
         return user -> CompletableFuture.completedFuture(

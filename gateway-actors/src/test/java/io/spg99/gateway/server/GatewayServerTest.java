@@ -47,7 +47,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.postgresql.copy.CopyManager;
-import org.postgresql.util.PSQLException;
 
 /** The whole Gateway over real TLS, with PgJDBC and a real PostgreSQL. */
 @ExtendWith(SharedPostgres.class)
@@ -174,16 +173,6 @@ class GatewayServerTest {
         plain.setProperty("sslmode", "disable");
         SQLException refused = assertState("28000", () -> gateway.connect(plain));
         assertMessage("sslmode=require", refused);
-    }
-
-    @Test
-    void givenReplication_whenConnecting_thenItIsRefused() {
-        Properties replication = gateway.properties();
-        replication.setProperty("replication", "database");
-        replication.setProperty("assumeMinServerVersion", "17");
-        assertState("0A000", () -> gateway.connect(replication));
-        PSQLException refused = assertThrows(PSQLException.class, () -> gateway.connect(replication));
-        assertTrue(String.valueOf(refused.getServerErrorMessage()).contains("pg_dump"), refused::toString);
     }
 
     @Test

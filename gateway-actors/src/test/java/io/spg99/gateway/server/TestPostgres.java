@@ -24,7 +24,7 @@ final class TestPostgres {
 
     private final TestServers servers = TestServers.shared();
     private final GatewayCertificates certificates;
-    private final RunningPostgres server;
+    private RunningPostgres server;
 
     TestPostgres() throws Exception {
         this(true);
@@ -32,17 +32,29 @@ final class TestPostgres {
 
     /** @param reports backends say what their sessions hold, as those of computes do, if the library was built */
     TestPostgres(boolean reports) throws Exception {
+        this(reports, Optional.empty());
+    }
+
+    private TestPostgres(boolean reports, Optional<GatewayCertificates> issued) throws Exception {
         Path files = servers.directory("gateway");
-        certificates = GatewayCertificates.issue(files);
+        certificates = issued.isPresent() ? issued.get() : GatewayCertificates.issue(files);
         Optional<Path> library = reports ? NativeLibrary.install("spg99_session", files) : Optional.empty();
         Path data = servers.initdb("postgres", "--encoding=UTF8", "--locale=C");
         configure(data, library.map(Path::toString).orElse(""));
         server = servers.startOnFreePort(data, Map.of());
         try (Connection admin = admin();
                 Statement statement = admin.createStatement()) {
-            statement.execute("CREATE ROLE " + USER + " LOGIN");
+            statement.execute("CREATE ROLE " + USER + " LOGIN REPLICATION");
             statement.execute("CREATE DATABASE " + DATABASE + " OWNER " + USER);
         }
+    }
+
+    /** Starts an empty hot standby that the same Gateways can use. It receives no WAL, so its position stays the same. */
+    TestPostgres newStandby() throws Exception {
+        TestPostgres standby = new TestPostgres(true, Optional.of(certificates));
+        standby.server.stop(PostgresProcess.Stop.FAST);
+        standby.server = servers.startAsStandby(standby.server.pgdata());
+        return standby;
     }
 
     int port() {
@@ -84,6 +96,7 @@ final class TestPostgres {
                 ssl_key_file = 'spg99-compute.key'
                 ssl_ca_file = 'ca.crt'
                 fsync = off
+                wal_level = logical
                 shared_buffers = 32MB
                 max_connections = 60
                 # Never there: with synchronous_commit = on, a commit waits for ever.

@@ -241,7 +241,7 @@ public final class ResponseQueue {
             if (head != null) {
                 head.failed();
             }
-            return null;
+            return head == null ? null : head.replacement();
         }
         SqlError replacement = head.replacement();
         List<Expected> failed = new ArrayList<>();

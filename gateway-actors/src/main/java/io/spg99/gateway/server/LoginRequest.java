@@ -1,0 +1,134 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.session.Settings;
+import io.spg99.gateway.session.StartupOptions;
+import io.spg99.gateway.wire.SqlError;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** What a client's startup packet asks for: the database, the kind of session, and its settings. */
+final class LoginRequest {
+
+    static final String REPLICATION = "replication";
+
+    /** Makes a backend read-only for as long as it runs. A backend that obeys it reports the value "on". */
+    static final String READ_ONLY = "spg99.read_only";
+
+    private static final String POOL_MODE = "spg99.pool_mode";
+    private static final String READ = "spg99.read";
+
+    /** The value of {@link #REPLICATION} that asks for logical replication. */
+    private static final String LOGICAL = "database";
+
+    /** The values of {@link #REPLICATION} that ask for an ordinary connection. */
+    private static final Set<String> NO_REPLICATION = Set.of("false", "off", "no", "0", "f", "n");
+
+    private static final SqlError PHYSICAL = new SqlError(
+            "0A000",
+            "physical replication connections are not supported",
+            "To follow changes, connect with replication=database. To copy a database, use pg_dump or a branch.");
+
+    private static final SqlError REPLICATION_FROM_REPLICA = new SqlError(
+            "0A000",
+            "a replica accepts no replication connections",
+            "Connect with the database's ordinary DSN, not with its read_dsn.");
+
+    private static final SqlError INVALID_READ = new SqlError(
+            "22023",
+            "invalid value for parameter \"" + READ + "\"",
+            "Use replica or writer. In options, it can be combined only with other -c switches.");
+
+    private final Map<String, String> parameters;
+    private final Map<String, String> settings = new LinkedHashMap<>();
+    private final String replication;
+    private final String read;
+    private final String named;
+
+    /** The options have switches other than settings, which only PostgreSQL itself understands. */
+    private final boolean otherSwitches;
+
+    LoginRequest(Map<String, String> startup) {
+        parameters = new LinkedHashMap<>(startup);
+        replication = startup.getOrDefault(REPLICATION, "off").toLowerCase(Locale.ROOT);
+        parameters.remove(REPLICATION);
+        // Some drivers send every URI parameter that they do not know to the server.
+        parameters.remove("sslrootcert");
+        named = startup.getOrDefault("database", "");
+        String switches = startup.getOrDefault("options", "");
+        Optional<Map<String, String>> options = StartupOptions.parse(switches);
+        otherSwitches = options.isEmpty();
+        Map<String, String> direct = new LinkedHashMap<>(parameters);
+        direct.keySet().removeAll(List.of("user", "database", "options"));
+        options.ifPresent(settings::putAll);
+        settings.putAll(direct);
+        boolean unreadable = otherSwitches && switches.contains(READ + "=");
+        read = unreadable ? "" : settings.getOrDefault(READ, "writer").toLowerCase(Locale.ROOT);
+        settings.remove(READ);
+    }
+
+    String user() {
+        return parameters.getOrDefault("user", "");
+    }
+
+    /** Returns the database's name without the suffix that selects its replicas. */
+    String database() {
+        if (named.endsWith(TenantDirectory.READ_SUFFIX)) {
+            return named.substring(0, named.length() - TenantDirectory.READ_SUFFIX.length());
+        }
+        return named.isEmpty() ? user() : named;
+    }
+
+    boolean wantsReplica() {
+        return named.endsWith(TenantDirectory.READ_SUFFIX) || read.equals("replica");
+    }
+
+    boolean wantsReplication() {
+        return replication.equals(LOGICAL);
+    }
+
+    /** Returns why no database could serve this request. */
+    Optional<SqlError> refusal() {
+        if (!wantsReplication() && !NO_REPLICATION.contains(replication)) {
+            return Optional.of(PHYSICAL);
+        }
+        if (!read.equals("replica") && !read.equals("writer")) {
+            return Optional.of(INVALID_READ);
+        }
+        return wantsReplication() && wantsReplica() ? Optional.of(REPLICATION_FROM_REPLICA) : Optional.empty();
+    }
+
+    /** Whether the session needs a server connection of its own, even if it has the owner's role. */
+    boolean needsOwnConnection(PoolMode usual) {
+        PoolMode mode = Optional.ofNullable(settings.get(POOL_MODE))
+                .flatMap(PoolMode::parse)
+                .orElse(usual);
+        return mode == PoolMode.SESSION || otherSwitches || wantsReplication() || settings.containsKey(READ_ONLY);
+    }
+
+    Settings settings() {
+        return Settings.of(settings);
+    }
+
+    /** Returns the startup packet of the server connections that such sessions share. */
+    Map<String, String> sharedLogin(String role) {
+        return wantsReplica()
+                ? Map.of("user", role, "database", database(), READ_ONLY, "on")
+                : Map.of("user", role, "database", database());
+    }
+
+    /** Returns the startup packet of a server connection for this session alone. */
+    Map<String, String> ownLogin(String role) {
+        Map<String, String> login = new LinkedHashMap<>(parameters);
+        login.putAll(sharedLogin(role));
+        if (wantsReplication()) {
+            login.put(REPLICATION, LOGICAL);
+        }
+        return login;
+    }
+}

@@ -1,0 +1,200 @@
+package io.spg99.gateway.server;
+
+import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.gateway.server.GatewayFixture.query;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.postgresql.PGConnection;
+import org.postgresql.replication.PGReplicationStream;
+
+/** Connections with {@code replication=database}, to a stock server that would accept every command. */
+@ExtendWith(SharedPostgres.class)
+class ReplicationConnectionTest {
+
+    private static final Duration HANG = Duration.ofMinutes(1);
+
+    private GatewayFixture gateway;
+    private Connection admin;
+
+    @BeforeEach
+    void start(TestPostgres postgres) throws Exception {
+        // A slot becomes free in these tests only if the Gateway does not wait for the end of its stream.
+        gateway = new GatewayFixture(postgres, "abandoned-query-grace = 10m");
+        gateway.databases.awake();
+        admin = postgres.adminOf(TestPostgres.DATABASE);
+        execute(admin, "CREATE TABLE streamed (value text); CREATE PUBLICATION streamed FOR TABLE streamed");
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        gateway.stop();
+        awaitNoSlot();
+        execute(admin, "DROP PUBLICATION streamed; DROP TABLE streamed");
+        admin.close();
+    }
+
+    private Connection connect(String database, String replication) throws SQLException {
+        Properties properties = gateway.properties();
+        properties.setProperty("replication", replication);
+        properties.setProperty("assumeMinServerVersion", "17");
+        properties.setProperty("preferQueryMode", "simple");
+        return gateway.connect(database, properties);
+    }
+
+    private Connection consumer() throws SQLException {
+        return connect(TestPostgres.DATABASE, "database");
+    }
+
+    private static PGReplicationStream stream(Connection consumer) throws SQLException {
+        execute(consumer, "CREATE_REPLICATION_SLOT feed TEMPORARY LOGICAL pgoutput");
+        return consumer.unwrap(PGConnection.class)
+                .getReplicationAPI()
+                .replicationStream()
+                .logical()
+                .withSlotName("feed")
+                .withSlotOption("proto_version", 1)
+                .withSlotOption("publication_names", "streamed")
+                .start();
+    }
+
+    private static String nextInsert(PGReplicationStream stream) throws SQLException {
+        String message = "";
+        while (!message.startsWith("I")) {
+            message = StandardCharsets.ISO_8859_1.decode(stream.read()).toString();
+        }
+        return message;
+    }
+
+    private void awaitTrue(String sql) {
+        Awaitility.await(sql).atMost(HANG).until(() -> query(admin, sql).equals("t"));
+    }
+
+    private void awaitNoSlot() {
+        awaitTrue("SELECT count(*) = 0 FROM pg_replication_slots");
+    }
+
+    @Test
+    void givenAConsumerThatDoesNotRead_thenTheServerWaitsAndNoRowIsLost() throws Exception {
+        try (Connection consumer = consumer()) {
+            PGReplicationStream stream = stream(consumer);
+            execute(admin, "INSERT INTO streamed SELECT repeat('x', 500000) || i FROM generate_series(1, 100) i");
+            awaitTrue("SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'WalSenderWriteData'");
+
+            for (int row = 1; row <= 100; row++) {
+                assertTrue(nextInsert(stream).endsWith("x" + row));
+            }
+            stream.close();
+
+            assertEquals("1", query(consumer, "SELECT 1"));
+        }
+    }
+
+    @Test
+    void givenASilentConsumer_thenItKeepsTheDatabaseAwakeAndItsEndFreesTheSlot() throws Exception {
+        try (Connection consumer = consumer()) {
+            stream(consumer);
+            int before = gateway.databases.told(LeaseCommand.Renew.class).size();
+            Awaitility.await("a renewal")
+                    .atMost(HANG)
+                    .until(() ->
+                            gateway.databases.told(LeaseCommand.Renew.class).size() > before);
+            LeaseCommand.Renew renewal =
+                    gateway.databases.told(LeaseCommand.Renew.class).getLast();
+            assertEquals(1, renewal.connections() - renewal.idle());
+
+            consumer.abort(Runnable::run);
+
+            awaitNoSlot();
+        }
+    }
+
+    @Test
+    void givenAConsumer_whenTheDatabaseFreezes_thenItEndsWithoutDelayingTheHandoff() throws Exception {
+        try (Connection consumer = consumer()) {
+            stream(consumer);
+
+            gateway.databases.freeze();
+
+            awaitNoSlot();
+            Awaitility.await("a report")
+                    .atMost(HANG)
+                    .until(() ->
+                            !gateway.databases.told(LeaseCommand.Draining.class).isEmpty());
+            LeaseCommand.Draining first =
+                    gateway.databases.told(LeaseCommand.Draining.class).getFirst();
+            assertEquals(0, first.running() + first.pinned());
+        }
+    }
+
+    @Test
+    void givenAConsumer_whenTheDatabaseStops_thenItsStreamEnds() throws Exception {
+        try (Connection consumer = consumer()) {
+            PGReplicationStream stream = stream(consumer);
+
+            gateway.databases.revoke(LeaseEvent.Reason.STOPPED);
+
+            assertThrows(SQLException.class, () -> nextInsert(stream));
+            awaitNoSlot();
+        }
+    }
+
+    @Test
+    void givenAForbiddenCommand_thenNoSpellingReachesTheServer() throws Exception {
+        for (String command : List.of(
+                "BASE_BACKUP",
+                "\f\013BASE_BACKUP(WAL)",
+                " ".repeat(10_000) + "BASE_BACKUP",
+                "START_REPLICATION 0/0",
+                "CREATE_REPLICATION_SLOT logical PHYSICAL",
+                "CREATE_REPLICATION_SLOT s LOGICAL \"$libdir/pgoutput\"")) {
+            try (Connection consumer = consumer()) {
+                assertEquals(
+                        "0A000",
+                        assertThrows(SQLException.class, () -> execute(consumer, command))
+                                .getSQLState(),
+                        command.strip());
+            }
+        }
+        try (Connection consumer = consumer()) {
+            assertEquals("200000", query(consumer, "SELECT length('" + "x".repeat(200_000) + "')"));
+            assertEquals(
+                    "42501",
+                    assertThrows(SQLException.class, () -> execute(consumer, "DROP_REPLICATION_SLOT SPG99_Quorum"))
+                            .getSQLState());
+            assertEquals("1", query(consumer, "SELECT 1"));
+            assertThrows(
+                    SQLException.class,
+                    () -> execute(consumer, " ".repeat(200_000) + "CREATE_REPLICATION_SLOT padded PHYSICAL"));
+            assertEquals("0", query(admin, "SELECT count(*) FROM pg_replication_slots"));
+        }
+    }
+
+    @Test
+    void givenALoginThatCannotStream_thenItsHintSaysWhatToDoAndNothingWakes() {
+        assertRefused(GatewayFixture.PARENT, "database", "--logical-replication on");
+        assertRefused(TestPostgres.DATABASE, "true", "pg_dump");
+        assertRefused(TestPostgres.DATABASE + ".read", "database", "ordinary DSN");
+        assertEquals(List.of(), gateway.databases.told(LeaseCommand.class));
+    }
+
+    private void assertRefused(String database, String replication, String hint) {
+        SQLException refusal = assertThrows(SQLException.class, () -> connect(database, replication));
+        assertEquals("0A000", refusal.getSQLState());
+        assertTrue(refusal.toString().contains(hint), refusal::toString);
+    }
+}

@@ -348,6 +348,32 @@ class CommandsTest {
     }
 
     @Test
+    void theReadDsnNamesTheReplicasInEveryFormAndSaysIfThereAreNone() {
+        for (String form : List.of("uri", "env", "jdbc", "node", "python", "go", "pgpass", "k8s-secret")) {
+            assertTrue(
+                    platform.run("dsn", "acme/shop", "--read", "--as", form)
+                            .out()
+                            .contains("shop.read"),
+                    form);
+        }
+        assertTrue(platform.run("dsn", "acme/shop", "--read").err().contains("--replicas 1"));
+    }
+
+    @Test
+    void replicasAndSlotsAreSetAndShown() {
+        assertRefused(Failure.WRONG_CALL, "from 0 to 5", "db", "set", "acme/shop", "--replicas", "many");
+        platform.run("db", "set", "acme/shop", "--replicas", "2", "--logical-replication", "on");
+        Json slot = Json.object().with("name", "feed").with("lag_bytes", 2048).with("warning", "It will be dropped.");
+        platform.find("acme", "shop").orElseThrow().with("slots", Json.list(List.of(slot)));
+
+        String shown = platform.run("db", "show", "acme/shop").out();
+
+        assertTrue(
+                shown.matches("(?s).*logical_replication.*replicas +2\n.*SLOT.*feed.*It will be dropped.*Details.*"),
+                shown);
+    }
+
+    @Test
     void aProgramIsGivenItsPasswordInTheEnvironmentAndItsArgumentsAsTheyAre() {
         assumeTrue(
                 Stream.of(System.getenv("PATH").split(":", -1))

@@ -75,7 +75,7 @@ class ArchitectureTest {
             new MavenModule(
                     "gateway-actors",
                     "gateway gateway.cancel gateway.console gateway.lease gateway.login gateway.pool gateway.server"
-                            + " gateway.session",
+                            + " gateway.replication gateway.session",
                     "postgres-runtime pg-wire"),
             new MavenModule(
                     "lifecycle-actors",

@@ -40,7 +40,7 @@ class ReadDsnIT {
         dev = shared;
         path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + name;
         assertEquals(201, dev.api().call("PUT", path, "{}").status());
-        writer = DriverManager.getConnection(dev.jdbcUrl(name));
+        writer = DriverManager.getConnection(dev.jdbcUrl(name), dev.user(), dev.password());
         execute(writer, "CREATE TABLE item (id serial)");
     }
 
@@ -51,7 +51,8 @@ class ReadDsnIT {
     }
 
     private Connection reader(String poolMode) throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(name + ".read") + "&options=-c%20spg99.pool_mode=" + poolMode);
+        return DriverManager.getConnection(
+                dev.jdbcUrl(name + ".read") + "&options=-c%20spg99.pool_mode=" + poolMode, dev.user(), dev.password());
     }
 
     private static void execute(Connection connection, String sql) throws SQLException {

@@ -10,6 +10,7 @@ import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.lease.ReplicaRoutes.Replica;
+import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -19,10 +20,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -173,6 +176,42 @@ class ReadRoutingTest {
     }
 
     @Test
+    void givenBusySessions_whenTheRoutesKeepChanging_thenNoTransactionFailsOrSeesAnotherSessionsState()
+            throws Exception {
+        route(replica(standby, true), replica(shared, true));
+        Random random = Seed.random();
+        List<Future<Integer>> clients = IntStream.range(0, 12)
+                .mapToObj(client -> inBackground(() -> readAndReroute("client " + client, random)))
+                .toList();
+
+        int moves = 0;
+        for (Future<Integer> client : clients) {
+            moves += client.get();
+        }
+
+        assertTrue(moves > 0);
+        gateway.awaitMetric("spg99_pool_total_conns", 0);
+    }
+
+    /** Returns how often the session has changed its replica. */
+    private int readAndReroute(String name, Random random) throws SQLException {
+        try (Connection reader = reader("")) {
+            execute(reader, "SET my.name = '" + name + "'");
+            int moves = 0;
+            for (int round = 0; round < 30; round++) {
+                int before = port(reader);
+                int usable = random.nextInt(3);
+                gateway.databases.route(
+                        Optional.of(new ReplicaRoutes(List.of(replica(standby, false), replica(shared, false)), true)));
+                route(replica(standby, usable != 0), replica(shared, usable != 1));
+                assertEquals(name, query(reader, "SHOW my.name"));
+                moves += port(reader) == before ? 0 : 1;
+            }
+            return moves;
+        }
+    }
+
+    @Test
     void givenAPinnedSession_whenItsReplicaLags_thenItsNextTransactionWaits() throws Exception {
         route(replica(standby, true));
         try (Connection pinned = reader(SESSION_MODE);
@@ -194,14 +233,16 @@ class ReadRoutingTest {
     @Test
     void givenADatabaseThatStopsAnswering_thenItsReplicasGetNoMoreTransactions() throws Exception {
         stop();
-        start("wake-timeout = 6s");
+        start("wake-timeout = 9s");
         route(replica(standby, true));
         try (Connection pinned = reader(SESSION_MODE);
                 Connection pooled = reader("")) {
             gateway.databases.route(Optional.empty());
 
+            Future<SQLException> atWriter =
+                    inBackground(() -> assertThrows(SQLException.class, () -> awaitMove(pooled, shared)));
             assertState("57P01", () -> awaitMove(pinned, shared));
-            assertState("0A000", () -> port(pooled));
+            assertEquals("0A000", atWriter.get().getSQLState());
         }
     }
 

@@ -12,9 +12,11 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.Readers;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -84,6 +86,11 @@ class GoldenEventsTest {
         Copy from = new Copy(Samples.POINT.source().orElseThrow(), true);
 
         check(DatabaseState.transition(state, new RestoreStarted("1".repeat(32), from, Samples.AT)), ".point");
+    }
+
+    @Test
+    void theSettingsOfReadersAreRead() throws Exception {
+        check(new TunablesChanged(Samples.TUNABLES.with(new Readers(true, 2)), Samples.AT), ".readers");
     }
 
     private static void check(Object value, String variant) throws Exception {

@@ -164,6 +164,27 @@ class ConsoleIT {
     }
 
     @Test
+    void givenTheReplicationTab_whenBothSettingsAreTurnedOn_thenItShowsTheReadDsnAndTheSlots() {
+        api.post("/v2/tenants/demo/dbs", "{\"name\": \"source\"}");
+        login(api);
+        page("#/databases/demo/source/replication");
+        browser.write("input[name=replicas]", "2");
+        browser.click("button", "Save");
+        browser.see("main pre", "/source.read?");
+        assertEquals(2, api.database("demo", "source").path("replicas").asInt());
+
+        browser.click("button", "Turn on");
+        browser.see("main", "There are no slots yet");
+        browser.click("button", "Turn off");
+        browser.see("dialog", "All slots are dropped");
+        browser.click("dialog button", "Turn off");
+        browser.see("button", "Turn on");
+        assertEquals(List.of(), browser.complaints());
+        page("#/databases");
+        api.delete("/v2/tenants/demo/dbs/source?force=true");
+    }
+
+    @Test
     void givenAKeyThatOnlyLooks_whenItsHolderLogsIn_thenThereIsNothingToPress() {
         login(api);
         page("#/keys");

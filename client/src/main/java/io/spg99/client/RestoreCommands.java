@@ -15,15 +15,19 @@ final class RestoreCommands {
     private RestoreCommands() {}
 
     static Command restore() {
-        return Watch.always(Command.of(
-                                "db restore",
-                                "TENANT/DB",
-                                "Return a database to an earlier moment. Its DSN stays.",
-                                RestoreCommands::restore)
-                        .option("--at MOMENT", "The moment to return to: " + BranchCommands.MOMENT + ".")
-                        .option("--undo", "Return to the state just before the last restore or reset.")
-                        .option("-y, --yes", YES))
-                .examples("acme/shop --at '10 minutes ago'", "acme/shop --at 0/1A2B3C8 --yes", "acme/shop --undo");
+        Command command = Command.of(
+                        "db restore",
+                        "TENANT/DB",
+                        "Return a database to an earlier moment, or bring one table back.",
+                        RestoreCommands::restore)
+                .option("--at MOMENT", "The moment to return to: " + BranchCommands.MOMENT + ".")
+                .option("--undo", "Return to the state just before the last restore or reset.")
+                .option("-y, --yes", YES);
+        return Watch.always(TableRestoreCommand.withOptions(command))
+                .examples(
+                        "acme/shop --at '10 minutes ago'",
+                        "acme/shop --at 0/1A2B3C8 --table orders",
+                        "acme/shop --undo");
     }
 
     static Command reset() {
@@ -41,6 +45,10 @@ final class RestoreCommands {
     }
 
     private static void restore(Call call) {
+        if (TableRestoreCommand.isMeant(call)) {
+            TableRestoreCommand.run(call);
+            return;
+        }
         if (call.has("--at") == call.has("--undo")) {
             throw Failure.wrongCall(
                     "give either --at MOMENT or --undo; 'spg99 db history %s' shows the possible moments"

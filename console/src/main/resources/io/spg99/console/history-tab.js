@@ -12,6 +12,8 @@ import { isLsn, lsnDistance, momentAt, NOW, parseMoment } from './moments.js';
 import { RestorePoints } from './points.js';
 import { askToRestore } from './restoring.js';
 import { may } from './rights.js';
+import { askToCompare } from './schema-diff.js';
+import { askToRestoreTable, restoreTableButton } from './table-restore.js';
 import { Timeline } from './timeline.js';
 import { attempt, failedView, valueOf as inputValue, loadingView, update, why } from './ui.js';
 import { t } from './words.js';
@@ -196,7 +198,9 @@ export class HistoryPage {
                 ${t(this.isOpeningPreview ? 'preview_opening' : 'preview_open')}
               </button>
               <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToBranch(database, usable)}>${t('branch_here')}</button>
-              <button class="quiet" ?disabled=${!usable} @click=${() => usable && this.points.askToCreate(usable)}>${t('point_here')}</button>`
+              <button class="quiet" ?disabled=${!usable} @click=${() => usable && this.points.askToCreate(usable)}>${t('point_here')}</button>
+              <button class="quiet" ?disabled=${!usable} @click=${() => usable && askToCompare(database, usable, this.tree.databases)}>${t('diff_open')}</button>
+              <button class="quiet" ?disabled=${!usable || usable === NOW} @click=${() => usable && askToRestoreTable(database, usable)}>${t('table_restore')}</button>`
             : nothing
         }
         ${
@@ -235,7 +239,10 @@ export class HistoryPage {
           ${commit.omitted_changes > 0 ? html`<p>${t('more_changes', { count: count(commit.omitted_changes) })}</p>` : nothing}
           <small>${timeView(commit.at)} · ${commit.role}${commit.undone ? html` <span class="tag">${t('undone')}</span>` : nothing}</small>
         </div>
-        <button class="quiet small" title=${mark.text} @click=${choose}>${t('just_before')}</button>
+        <span class="offers">
+          <button class="quiet small" title=${mark.text} @click=${choose}>${t('just_before')}</button>
+          ${restoreTableButton(this.host, commit)}
+        </span>
       </li>`;
     };
     return html`<section class="card commits">

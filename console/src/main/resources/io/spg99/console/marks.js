@@ -98,3 +98,11 @@ export function withOlderCommits(fresh, known) {
   const older = known.notable_commits.slice(joint + 1).filter(({ before_lsn }) => lsnDistance(fresh.earliest_lsn, before_lsn) >= 0);
   return { ...fresh, notable_commits: [...fresh.notable_commits, ...older], more_commits: known.more_commits };
 }
+
+/** Returns the tables that a commit has changed, as SQL names them. @param {import('./types.js').Commit} commit */
+export function tablesOf({ changes }) {
+  const tables = changes
+    .filter(({ object_type }) => ['table', 'column'].includes(object_type))
+    .map(({ name }) => (name.match(/(?:"[^"]*")+|[^".]+/g) ?? []).slice(0, 2).join('.'));
+  return [...new Set(tables)];
+}

@@ -103,9 +103,11 @@ class SchemaDiffIT {
 
     @Test
     void givenATableThatTheOwnerCannotRead_whenTwoMomentsAreCompared_thenBranchesServeAndAreDeleted() throws Exception {
-        String before = databases.create("aging", """
+        databases.create("aging", """
                 CREATE ROLE clerk; CREATE TABLE ledger (); ALTER TABLE ledger OWNER TO clerk;
                 REVOKE clerk FROM CURRENT_USER""");
+        String before = "before_migration";
+        cli.run("point", "create", cli.name("aging"), before).good();
         databases.execute("aging", """
                 CREATE TABLE later (); CREATE ROLE visitor; ALTER DATABASE aging SET role = visitor;
                 ALTER DATABASE aging SET default_transaction_read_only = on;

@@ -195,6 +195,10 @@ public final class Catalog implements AutoCloseable {
         return metrics;
     }
 
+    public TableRestoreRows tableRestores() {
+        return new TableRestoreRows(sql);
+    }
+
     public IntegrityRows integrity() {
         return integrity;
     }

@@ -70,6 +70,7 @@ final class Migrations {
                     statement.execute(script("revoked-keys.sql"));
                     statement.execute(script("allowed-addresses.sql"));
                     statement.execute(script("platform-keys.sql"));
+                    statement.execute(script("table-restores.sql"));
                     statement.execute(script("integrity.sql"));
                     statement.execute(script("imports.sql"));
                 }

@@ -90,6 +90,7 @@ public final class HttpApi {
                         new HistoryRoutes(services).routes(),
                         new RestorePointRoutes(services).routes(),
                         new ImportRoutes(services.catalog()).routes(),
+                        new TableRestoreRoutes(services, sql).routes(),
                         new DiffRoutes(services, sql, config).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),
                         new LogRoutes(services, streams).routes(),

@@ -2,6 +2,8 @@ package io.spg99.lifecycle.job;
 
 import io.spg99.lifecycle.sql.SqlLogin;
 import io.spg99.lifecycle.sql.SqlRunner;
+import java.io.IOException;
+import java.net.Socket;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.stream.KillSwitches;
@@ -63,6 +65,10 @@ public final class GatewayTunnel implements AutoCloseable {
 
     public int port() {
         return binding.localAddress().getPort();
+    }
+
+    public Socket connect() throws IOException {
+        return new Socket(binding.localAddress().getAddress(), port());
     }
 
     public String user() {

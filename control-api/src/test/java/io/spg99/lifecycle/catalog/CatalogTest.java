@@ -122,6 +122,32 @@ class CatalogTest {
         }
     }
 
+    @Test
+    void givenATableRestore_whenItsNodeFallsSilent_thenItIsInterruptedUntilAnOutcomeArrives() {
+        DatabaseSpec app = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(catalog.databases().add(app));
+        TableRestoreRows rows = catalog.tableRestores();
+        TableRestore begun = TableRestore.begun("r1", "orders", "app_table_1");
+        get(rows.write(app.databaseId(), begun));
+
+        assertEquals(Optional.of(begun), get(rows.find(app.databaseId(), "r1", Duration.ofHours(1))));
+        assertEquals(Optional.empty(), get(rows.find("another", "r1", Duration.ofHours(1))));
+        assertEquals(
+                Optional.of("interrupted"),
+                get(rows.find(app.databaseId(), "r1", Duration.ZERO)).map(TableRestore::state));
+
+        // This is the stored format.
+        TableRestore complete = DatabaseRows.read("""
+                {"id": "r1", "state": "complete", "table": "orders", "branch": "app_table_1", "error": null, "result":
+                 {"table": "public.o", "rows": 2, "left_out": [{"kind": "grant", "name": "a", "detail": "SELECT"}]}}""", TableRestore.class);
+        get(rows.write(
+                app.databaseId(),
+                begun.completed(new TableRestore.Result(
+                        "public.o", 2, List.of(new TableRestore.LeftOut("grant", "a", "SELECT"))))));
+        get(rows.write(app.databaseId(), begun));
+        assertEquals(Optional.of(complete), get(rows.find(app.databaseId(), "r1", Duration.ZERO)));
+    }
+
     private DatabaseSpec spec(Tenant tenant, String name) {
         Secrets secrets = new Secrets(RANDOM);
         return new DatabaseSpec(

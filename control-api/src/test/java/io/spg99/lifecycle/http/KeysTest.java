@@ -66,6 +66,7 @@ class KeysTest {
                 .replace("{tenant}", tenant)
                 .replace("{database}", "app")
                 .replace("{key}", "current")
+                .replace("{restore}", "1")
                 .replace("{node}", "db1")
                 .replace("{timeline}", "a".repeat(32))
                 .replace("{query}", "1");

@@ -148,6 +148,7 @@ class OpenApiTest {
                         "JoinNode",
                         "ReportImport",
                         "RestoreDatabase",
+                        "RestoreTable",
                         "RotateCa",
                         "RotateMasterKey"),
                 requests);

@@ -134,6 +134,34 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenADroppedColumn_whenItsCommitIsChosen_thenTheDiffShowsItAndTheTableComesBack() {
+        dev.api().post("/v2/tenants/demo/dbs", "{\"name\": \"migrated\"}");
+        DataTabs migrated = new DataTabs(browser, dev.api(), "migrated");
+        migrated.sql("CREATE TABLE " + NASTY_NAME + " AS SELECT 1 AS id, 'kept' AS \"a.b\"");
+        migrated.sql("GRANT SELECT ON " + NASTY_NAME + " TO PUBLIC");
+        migrated.sql("ALTER TABLE " + NASTY_NAME + " DROP \"a.b\"");
+        migrated.open("history");
+
+        browser.click(".commits button", "Just before this");
+        browser.see("#chosen", "dropped column");
+        browser.click(".chooser button:enabled", "Compare schemas");
+        browser.click("dialog button[type=submit]", "Compare");
+        browser.see(".diff .removed", "\"a.b\" text");
+        check();
+        browser.click("dialog button", "Done");
+
+        browser.click(".commits button", "Restore a table");
+        browser.write("dialog input[name=as]", "returned");
+        check();
+        browser.click("dialog button[type=submit]", "Restore");
+        browser.see("dialog li", "grant PUBLIC");
+        check();
+        assertEquals("kept", migrated.sql("SELECT \"a.b\" FROM returned"));
+        page("#/databases");
+        dev.api().delete("/v2/tenants/demo/dbs/migrated?force=true");
+    }
+
+    @Test
     void givenUnsavedInput_whenThePlatformIsLostInAnyWay_thenANoticeComesAndGoesAndTheInputStays() {
         tabs.open("");
         browser.write("input[name=idle_timeout]", "77m");

@@ -61,6 +61,13 @@ public final class ClientMessages {
         ServerMessages.end(out, start);
     }
 
+    /** PasswordMessage with the password in clear text. */
+    public static void password(ByteBuf out, String password) {
+        int start = ServerMessages.begin(out, Protocol.PASSWORD);
+        ServerMessages.string(out, password);
+        ServerMessages.end(out, start);
+    }
+
     public static void saslInitialResponse(ByteBuf out, String mechanism, byte[] data) {
         int start = ServerMessages.begin(out, Protocol.PASSWORD);
         ServerMessages.string(out, mechanism);

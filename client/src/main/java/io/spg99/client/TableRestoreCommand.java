@@ -1,0 +1,80 @@
+package io.spg99.client;
+
+import java.util.List;
+import java.util.Optional;
+
+/** {@code spg99 db restore --table}. It only adds a table, so it asks for no confirmation. */
+final class TableRestoreCommand {
+
+    private TableRestoreCommand() {}
+
+    static Command withOptions(Command restore) {
+        return restore.option("--table TABLE", "Restore only this table, under a new name. Everything else stays.")
+                .option("--as NAME", "The new name, with --table (default: TABLE_restored).")
+                .option("--allow-published", "With --table: go on even if a publication includes the new table.");
+    }
+
+    /** Any of the options counts, so that a forgotten --table does not restore the whole database. */
+    static boolean isMeant(Call call) {
+        return call.has("--table") || call.has("--as") || call.has("--allow-published");
+    }
+
+    static void run(Call call) {
+        if (!call.has("--table") || !call.has("--at") || call.has("--undo")) {
+            throw Failure.wrongCall("to restore one table, give --table TABLE and --at MOMENT, and no --undo");
+        }
+        String table = call.required("--table");
+        Moment moment = Moment.of(call);
+        Json body = Json.object()
+                .with("table", table)
+                .with("at", moment.value())
+                .with("allow_published", call.has("--allow-published"));
+        call.value("--as").ifPresent(name -> body.with("as", name));
+        String path = call.database().path() + "/table-restores";
+        Json begun = call.api().post(path, body);
+        call.caller()
+                .say("Restoring %s as of %s from the temporary branch %s. Ctrl-C ends only the wait."
+                        .formatted(table, moment, begun.get("branch").text()));
+        Json ended = await(call, path + Api.path(begun.get("id").text()), begun);
+        if (ended.get("result").isNull()) {
+            throw Failure.failed(
+                    Refusals.reworded(call.command(), ended.get("error").text()));
+        }
+        print(call, ended.get("result"));
+    }
+
+    private static Json await(Call call, String path, Json begun) {
+        return Watch.until(
+                        call,
+                        "the restore",
+                        begun,
+                        () -> Optional.of(look(call, path, begun)),
+                        now -> !now.orElseThrow().get("state").text().equals("running"))
+                .orElseThrow();
+    }
+
+    /** The restore goes on while the API or its catalog is away. */
+    private static Json look(Call call, String path, Json begun) {
+        try {
+            return call.api().get(path);
+        } catch (Failure e) {
+            if (e.isTemporary()) {
+                return begun;
+            }
+            throw e;
+        }
+    }
+
+    private static void print(Call call, Json result) {
+        if (!call.output().isTable()) {
+            call.output().one(result);
+            return;
+        }
+        call.output().one(Json.object().with("table", result.get("table")).with("rows", result.get("rows")));
+        List<Json> leftOut = result.get("left_out").items();
+        if (!leftOut.isEmpty()) {
+            call.output().raw("\n");
+            call.output().list(leftOut, "LEFT OUT=kind", "NAME=name", "DETAIL=detail");
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.TableRestore;
+import io.spg99.lifecycle.catalog.TableRestoreRows;
+import io.spg99.lifecycle.http.DatabaseRoutes.Found;
+import io.spg99.lifecycle.job.Jobs;
+import io.spg99.lifecycle.job.TemporaryBranches;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.table.TableCopy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Restores one table beside the present one. That can take hours, so the caller polls its status. */
+final class TableRestoreRoutes {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TableRestoreRoutes.class);
+
+    private static final String TABLE = "table";
+    private static final String AT = "at";
+    private static final String AS = "as";
+    private static final String ALLOW_PUBLISHED = "allow_published";
+    private static final int LIMIT_HOURS = 24;
+    private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+    private static final Duration SILENCE = Duration.ofMinutes(1);
+
+    private final ApiServices services;
+    private final TableRestoreRows rows;
+    private final Sources sources;
+    private final JobServices jobs;
+    private final ActorSystem<?> system;
+
+    TableRestoreRoutes(ApiServices services, SqlRoutes sql) {
+        this.services = services;
+        this.rows = services.catalog().tableRestores();
+        this.sources = new Sources(services);
+        this.jobs = new JobServices(services, sql, "spg99_table_restore");
+        this.system = sql.runner().system();
+    }
+
+    List<Route> routes() {
+        String list = "/v2/tenants/{tenant}/dbs/{database}/table-restores";
+        return List.of(
+                Route.of(HttpMethods.POST, list, this::restore)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .body(List.of(TABLE, AT, AS, ALLOW_PUBLISHED)),
+                Route.of(HttpMethods.GET, list + "/{restore}", this::show).needs(Permission.CAN_CREATE_DB));
+    }
+
+    private CompletionStage<HttpResponse> restore(ApiRequest request) {
+        return DatabaseRoutes.find(services.catalog(), request).thenCompose(found -> {
+            JsonBody body = request.body();
+            TableCopy.Request copy = new TableCopy.Request(
+                    body.label(TABLE).orElseThrow(() -> missing(TABLE)),
+                    body.label(AS),
+                    body.bool(ALLOW_PUBLISHED).orElse(false));
+            Moment moment = FromField.moment(body, AT).orElseThrow(() -> missing(AT));
+            return sources.locate(found.row(), moment, AT)
+                    .thenCompose(source -> start(request, found, source, copy)
+                            .thenApply(begun -> Responses.json(StatusCodes.ACCEPTED, begun)
+                                    .addAttribute(OperationLog.FROM, Sources.shown(source, moment))));
+        });
+    }
+
+    private static ApiError missing(String field) {
+        return ApiError.badField(field, "field \"" + field + "\" is missing");
+    }
+
+    private CompletionStage<TableRestore> start(
+            ApiRequest request, Found found, Source source, TableCopy.Request copy) {
+        TemporaryBranches.Branch branch = jobs.branches().plan(found.row(), source, TABLE);
+        TableRestore begun = TableRestore.begun(services.secrets().id(), copy.table(), branch.name());
+        return rows.write(found.id(), begun).thenApply(stored -> {
+            CompletableFuture<TableRestore> outcome = jobs.start(request, found.tenant(), tunnel -> {
+                        try (branch) {
+                            branch.create();
+                            return TableCopy.run(tunnel, branch.name(), presentName(found), copy);
+                        }
+                    })
+                    .orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
+                    .thenApply(begun::completed)
+                    .exceptionally(failure -> failed(request, begun, HttpApi.cause(failure)));
+            report(found.id(), begun, outcome);
+            return begun;
+        });
+    }
+
+    /** While the job waited, its database may have been deleted, and another one may have taken the name. */
+    private String presentName(Found found) throws InterruptedException {
+        return Jobs.await(services.catalog().databases().find(found.tenant().id(), found.id()))
+                .orElseThrow(DatabaseAnswers::notFound)
+                .spec()
+                .name();
+    }
+
+    private static TableRestore failed(ApiRequest request, TableRestore begun, Throwable cause) {
+        return switch (cause) {
+            case TableCopy.OutcomeUnknown lost ->
+                begun.ended(TableRestore.INTERRUPTED, String.valueOf(lost.getMessage()));
+            case TimeoutException late ->
+                begun.ended(TableRestore.INTERRUPTED, "the restore was stopped after " + LIMIT_HOURS + " hours");
+            default ->
+                begun.ended(
+                        TableRestore.FAILED,
+                        String.valueOf(JobServices.error(request, cause).getMessage()));
+        };
+    }
+
+    /** Writes the status regularly, until the catalog has the outcome. */
+    private void report(String databaseId, TableRestore begun, CompletableFuture<TableRestore> outcome) {
+        CompletableFuture<TableRestore> recorded = new CompletableFuture<>();
+        Runnable write = () -> {
+            TableRestore now = outcome.getNow(begun);
+            rows.write(databaseId, now).whenComplete((done, failure) -> {
+                if (failure != null) {
+                    LOG.warn(
+                            "cannot record a table restore, will retry: database={} reason={}",
+                            databaseId,
+                            failure.toString());
+                } else if (!now.equals(begun)) {
+                    recorded.complete(now);
+                }
+            });
+        };
+        Cancellable heartbeat =
+                system.scheduler().scheduleWithFixedDelay(HEARTBEAT, HEARTBEAT, write, system.executionContext());
+        recorded.thenRun(heartbeat::cancel);
+        outcome.thenRun(write);
+    }
+
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return DatabaseRoutes.find(services.catalog(), request)
+                .thenCompose(found -> rows.find(found.id(), request.path("restore"), SILENCE))
+                .thenApply(found -> Responses.json(
+                        StatusCodes.OK,
+                        found.orElseThrow(() -> ApiError.notFound(
+                                "this database has no such table restore: their results are kept for a day"))));
+    }
+}

@@ -1,0 +1,82 @@
+package io.spg99.lifecycle.table;
+
+import io.spg99.lifecycle.job.OwnerSession;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A column of the old table. All texts but the name are SQL, and are empty if the column lacks that property.
+ *
+ * @param generation the expression of a generated column
+ * @param reproducible the expression is sure to give the old values again
+ */
+record Column(String name, String type, String collation, boolean notNull, String generation, boolean reproducible) {
+
+    /** Each partition can have an expression of its own. */
+    private static final String ALL = """
+            SELECT attname, format_type(atttypid, atttypmod),
+              CASE WHEN attcollation <> typcollation THEN attcollation::regcollation::text ELSE '' END, attnotnull,
+              coalesce(pg_get_expr(adbin, adrelid), ''),
+              relkind = 'r' AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_attrdef'::regclass
+                AND objid = d.oid AND (refobjid <> attrelid OR refobjsubid < 0))
+            FROM pg_attribute JOIN pg_type y ON y.oid = atttypid JOIN pg_class t ON t.oid = attrelid
+              LEFT JOIN pg_attrdef d ON adrelid = attrelid AND adnum = attnum AND attgenerated <> ''
+            WHERE attrelid = ?::oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum""";
+
+    /** Returns the columns as the database can have them now, so that every old value fits. */
+    static List<Column> forCopy(OldTable table, OwnerSession source, OwnerSession target, Omissions omissions)
+            throws SQLException {
+        List<Column> old = source.list(ALL, Column::read, table.oid());
+        ColumnTypes types = new ColumnTypes(source, target);
+        List<Column> typed = new ArrayList<>();
+        for (Column column : old) {
+            typed.add(column.withUsableType(types, omissions));
+        }
+        boolean sameTypes = typed.equals(old);
+        return typed.stream()
+                .map(column -> column.isGenerated() && !(sameTypes && column.reproducible)
+                        ? column.withStoredValues(omissions)
+                        : column)
+                .toList();
+    }
+
+    private static Column read(ResultSet row) throws SQLException {
+        return new Column(
+                row.getString(1),
+                row.getString(2),
+                row.getString(3),
+                row.getBoolean(4),
+                row.getString(5),
+                row.getBoolean(6));
+    }
+
+    private Column withUsableType(ColumnTypes types, Omissions omissions) throws SQLException {
+        if (!types.takesOldValues(type)) {
+            omissions.add("column type", name, type + " is gone or may refuse the old values, so the column is text");
+            return new Column(name, "text", "", notNull, generation, reproducible);
+        }
+        if (!collation.isEmpty() && !types.hasCollation(collation)) {
+            omissions.add("collation", name, collation + " is gone");
+            return new Column(name, type, "", notNull, generation, reproducible);
+        }
+        return this;
+    }
+
+    private Column withStoredValues(Omissions omissions) {
+        omissions.add("generation", name, "the column has the old values of " + generation);
+        return new Column(name, type, collation, notNull, "", false);
+    }
+
+    boolean isGenerated() {
+        return !generation.isEmpty();
+    }
+
+    String definition() {
+        return TableName.quoted(name) + " " + type
+                + (collation.isEmpty() ? "" : " COLLATE " + collation)
+                + (isGenerated() ? " GENERATED ALWAYS AS (" + generation + ") STORED" : "")
+                + (notNull ? " NOT NULL" : "");
+    }
+}

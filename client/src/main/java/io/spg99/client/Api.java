@@ -136,10 +136,23 @@ final class Api {
         return Json.parse(answer.text());
     }
 
+    /** Returns empty if the key may not read it, as a branch key may not read its parent. */
+    Optional<Json> getIfAllowed(String path) {
+        return callUnless(HttpURLConnection.HTTP_FORBIDDEN, "GET", path);
+    }
+
     /** Empty if there is no such thing. */
     Optional<Json> find(String path) {
-        Answer answer = send("GET", path, "");
-        if (answer.status() == HttpURLConnection.HTTP_NOT_FOUND) {
+        return callUnless(HttpURLConnection.HTTP_NOT_FOUND, "GET", path);
+    }
+
+    Optional<Json> deleteIfExists(String path) {
+        return callUnless(HttpURLConnection.HTTP_NOT_FOUND, "DELETE", path);
+    }
+
+    private Optional<Json> callUnless(int status, String method, String path) {
+        Answer answer = send(method, path, "");
+        if (answer.status() == status) {
             return Optional.empty();
         }
         if (!answer.good()) {

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import java.util.List;
+import java.util.Optional;
 
 /** {@code spg99 db branch} and {@code db rotate}. */
 final class BranchCommands {
@@ -20,11 +21,14 @@ final class BranchCommands {
                         "TENANT/DB NAME",
                         "Create a writable copy of a database, as it is now or was earlier.",
                         BranchCommands::branch)
+                .option("--if-not-exists", "If the branch exists, keep its data and apply the given settings.")
+                .option("--reset", "If the branch exists, replace its data without asking, and apply the settings.")
                 .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
                 .option("--keep-passwords", KEEP_PASSWORDS);
         return Watch.always(DatabaseCommands.settable(PrepareOptions.addTo(command)))
                 .examples(
                         "acme/shop preview",
+                        "acme/shop pr-42 --reset --expires 12h",
                         "acme/shop staging --prepare mask.sql",
                         "acme/shop preview --at '10 minutes ago' --expires 2d",
                         "acme/shop before --at '2026-12-26 14:05 Europe/Berlin'");
@@ -39,17 +43,38 @@ final class BranchCommands {
     private static void branch(Call call) {
         DatabaseName parent = call.database();
         DatabaseName name = branchName(parent, call.argument(1));
-        HistoryRetention.requireKnown(call, call.api().get(parent.path()));
+        if (call.has("--if-not-exists") && call.has("--reset")) {
+            throw Failure.wrongCall("give either --if-not-exists to keep an existing branch, or --reset");
+        }
+        Optional<Json> source = call.api().getIfAllowed(parent.path());
+        source.ifPresent(database -> HistoryRetention.requireKnown(call, database));
         Moment moment = Moment.of(call);
         Json body =
                 DatabaseCommands.settings(call).with("name", name.database()).with("from", from(call, parent, moment));
-        Json made = call.api().post(name.listPath(), body);
+        Optional<Json> existing = Optional.empty();
+        Json made;
+        if (RepeatedBranch.isWanted(call)) {
+            existing = RepeatedBranch.existing(call, name);
+            if (existing.isPresent() && call.has("--reset")) {
+                RepeatedBranch.reset(call, name, existing.get(), source, body.get("from"));
+            }
+            body.fields().remove("name");
+            made = call.api().call("PUT", name.path(), body);
+        } else {
+            made = call.api().post(name.listPath(), body);
+        }
         Json dsn = made.get("dsn");
         made.fields().keySet().removeAll(LOGIN_FIELDS);
         Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
-        call.caller()
-                .say("Created %s from %s as of %s. 'spg99 dsn %s' prints its connection string."
-                        .formatted(name, parent, moment.resolved(branch.get("branched_at")), name));
+        String done = existing.isPresent() && !call.has("--reset")
+                ? name + " already exists, and keeps its data"
+                : "%s %s from %s as of %s"
+                        .formatted(
+                                existing.isPresent() ? "Reset" : "Created",
+                                name,
+                                parent,
+                                moment.resolved(branch.get("branched_at")));
+        call.caller().say("%s. 'spg99 dsn %s' prints its connection string.".formatted(done, name));
         BroughtBack.sentences(branch).forEach(call.caller()::say);
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;

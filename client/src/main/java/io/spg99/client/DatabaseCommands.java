@@ -92,12 +92,14 @@ final class DatabaseCommands {
                 IntegrityCommands.repair(),
                 IntegrityCommands.damage(),
                 BranchCommands.rotate(),
+                RequiredScriptCommand.command(),
                 Watch.optional(Command.of(
                                         "db delete",
                                         "TENANT/DB",
                                         "Delete a database, its data and its history. Its branches stay.",
                                         DatabaseCommands::delete)
                                 .option("--force", "Delete it even if clients are connected.")
+                                .option("--if-exists", "Succeed if there is no such database.")
                                 .option("-y, --yes", "Do not ask for confirmation."))
                         .examples("acme/shop", "acme/shop --force --yes"));
     }
@@ -347,7 +349,13 @@ final class DatabaseCommands {
 
     private static void delete(Call call) {
         DatabaseName name = call.database();
-        Json database = call.api().get(name.path());
+        Json database = call.has("--if-exists")
+                ? call.api().find(name.path()).orElse(Json.NULL)
+                : call.api().get(name.path());
+        if (database.isNull()) {
+            call.caller().say("There is no database %s, so nothing was deleted.".formatted(name));
+            return;
+        }
         String staying = branchesThatStay(call, database);
         call.confirm("Delete database %s on %s and all its data?%s"
                 .formatted(name, call.api().server().url(), staying.isEmpty() ? "" : " " + staying));
@@ -357,7 +365,11 @@ final class DatabaseCommands {
         // The session that has cleaned the source may still count as a client.
         boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
         String force = call.has("--force") || following ? "true" : "";
-        Json deleted = call.api().call("DELETE", Api.query(name.path(), "force", force), Json.NULL);
+        String path = Api.query(name.path(), "force", force);
+        // An earlier deletion may have ended since the database was read.
+        Json deleted = call.has("--if-exists")
+                ? call.api().deleteIfExists(path).orElse(database)
+                : call.api().call("DELETE", path, Json.NULL);
         if (Watch.wanted(call)) {
             Watch.gone(call, database);
         }

@@ -23,11 +23,17 @@ final class KeyCommands {
                                 KeyCommands::create)
                         .option("--tenant TENANT", "Limit the key to this tenant.")
                         .option(
+                                "--branches-of TENANT/DB",
+                                "Limit it to creating, resetting and deleting its own branches of DB.")
+                        .option(
                                 "--can WORDS",
                                 "Its permissions, separated by commas: " + PERMISSIONS
                                         + "; or all (default: read-only).")
                         .option("--expires TIME", "When it expires: a date, a time, or a duration such as 30d.")
-                        .examples("monitoring", "ci --tenant acme --can create_db,delete --expires 30d"),
+                        .examples(
+                                "monitoring",
+                                "deploy --tenant acme --can create_db,delete --expires 30d",
+                                "ci --branches-of acme/shop"),
                 Command.of("key revoke", "ID", "Revoke an API key immediately.", KeyCommands::revoke)
                         .option("-y, --yes", "Do not ask for confirmation.")
                         .examples("\"$KEY_ID\""),
@@ -48,6 +54,7 @@ final class KeyCommands {
                         "NAME=name",
                         "SCOPE=scope",
                         "TENANT=tenant",
+                        "BRANCHES OF=database",
                         "MAY=permissions",
                         "LAST USED=last_used_at",
                         "EXPIRES=expires_at");
@@ -56,6 +63,12 @@ final class KeyCommands {
     private static void create(Call call) {
         Json body = Json.object().with("name", call.argument(0));
         call.value("--tenant").ifPresent(tenant -> body.with("scope", "tenant").with("tenant", tenant));
+        call.value("--branches-of").map(DatabaseName::parse).ifPresent(parent -> {
+            if (call.has("--tenant") || call.has("--can")) {
+                throw Failure.wrongCall("--branches-of decides what the key may do: leave out --tenant and --can");
+            }
+            body.with("tenant", parent.tenant()).with("database", parent.database());
+        });
         call.value("--can").ifPresent(words -> body.with("permissions", permissions(words, call.has("--tenant"))));
         call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
         call.output().one(call.api().post("/v2/keys", body));

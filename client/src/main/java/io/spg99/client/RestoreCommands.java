@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -98,13 +99,24 @@ final class RestoreCommands {
         }
         DatabaseName parent =
                 new DatabaseName(name.tenant(), database.get("parent").text());
-        // Another database may have taken the name of a deleted parent.
-        if (!call.api().find(parent.path()).orElse(Json.NULL).get("id").equals(database.get("parent_id"))) {
+        if (isDeleted(call, parent, database.get("parent_id"))) {
             throw Failure.failed("%s cannot be reset, because its parent %s was deleted".formatted(name, parent));
         }
         Moment moment = Moment.of(call);
         Json body = Json.object().with("from", BranchCommands.from(call, parent, moment));
         replace(call, database, Kind.RESET, at -> "to %s as of %s".formatted(parent, moment.resolved(at)), body);
+    }
+
+    /** Another database may have taken the name. A branch key may not read its parent, but ends with it. */
+    private static boolean isDeleted(Call call, DatabaseName parent, Json id) {
+        Api.Answer answer = call.api().send("GET", parent.path(), "");
+        return switch (answer.status()) {
+            case HttpURLConnection.HTTP_OK ->
+                !Json.parse(answer.text()).get("id").equals(id);
+            case HttpURLConnection.HTTP_NOT_FOUND -> true;
+            case HttpURLConnection.HTTP_FORBIDDEN -> false;
+            default -> throw call.api().failure(parent.path(), answer);
+        };
     }
 
     /** {@code db set --postgres-build}. A move replaces the timeline as a restore does, but keeps every commit. */
@@ -117,7 +129,7 @@ final class RestoreCommands {
         Json before = read(call);
         Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
         if (after.get("restoring").isTrue()) {
-            after = await(call, before, after);
+            after = await(call, name, before, after);
         }
         call.caller().say("%s runs on the PostgreSQL build %s.".formatted(name, build));
         DatabaseSummary.print(call.output(), after);
@@ -130,15 +142,17 @@ final class RestoreCommands {
     }
 
     private enum Kind {
-        RESTORE("Restore", "Restored"),
-        RESET("Reset", "Reset");
+        RESTORE("Restore", "Restored", "Roles and their passwords are replaced too."),
+        RESET("Reset", "Reset", "Roles are replaced too, but keep the passwords that were set in the branch.");
 
         final String verb;
         final String done;
+        final String roles;
 
-        Kind(String verb, String done) {
+        Kind(String verb, String done, String roles) {
             this.verb = verb;
             this.done = done;
+            this.roles = roles;
         }
     }
 
@@ -146,10 +160,10 @@ final class RestoreCommands {
     private static void replace(Call call, Json before, Kind kind, Function<Json, String> target, Json body) {
         DatabaseName name = call.database();
         String undo = howToUndo(name, before);
-        call.confirm("%s %s on %s %s? Its open transactions can fail. Roles and their passwords are replaced too. %s"
-                .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), undo));
+        call.confirm("%s %s on %s %s? Its open transactions can fail. %s %s"
+                .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), kind.roles, undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
-        Json after = isOver(name, before, accepted) ? accepted : await(call, before, accepted);
+        Json after = isOver(name, before, accepted) ? accepted : await(call, name, before, accepted);
         call.caller().say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
         BroughtBack.sentences(after).forEach(call.caller()::say);
         DatabaseSummary.print(
@@ -165,8 +179,7 @@ final class RestoreCommands {
                 .formatted(name, isShorter ? UNDO_TIME.toMinutes() + "m" : retention);
     }
 
-    private static Json await(Call call, Json before, Json accepted) {
-        DatabaseName name = call.database();
+    static Json await(Call call, DatabaseName name, Json before, Json accepted) {
         return Watch.until(
                         call,
                         name.toString(),

@@ -116,7 +116,7 @@ async function login(key) {
     await post('/console/session', { key });
     await begin();
   } catch (error) {
-    loginProblem = isRefused(error) ? t('login_wrong') : why(error);
+    loginProblem = error instanceof ApiError && [400, 401].includes(error.status) ? t('login_wrong') : why(error);
     update();
   }
 }

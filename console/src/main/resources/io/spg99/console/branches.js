@@ -5,6 +5,7 @@ import { addressOf, get } from './api.js';
 import { count, moment } from './format.js';
 import { familyOf, shortened } from './lineage.js';
 import * as live from './live.js';
+import { requiredScriptButton } from './required-script.js';
 import { branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';
 import { t } from './words.js';
 
@@ -109,6 +110,7 @@ export class BranchTree {
       ${hidden > 0 ? html`<button class="quiet" @click=${() => set({ limit: this.limit + 100 })}>${t('more_branches', { count: count(hidden) })}</button>` : nothing}
       ${this.databases.length >= MAX_DATABASES ? html`<p class="hint">${t('tree_cut', { count: count(MAX_DATABASES) })}</p>` : nothing}
       ${this.problem ? html`<p class="problem" role="alert">${why(this.problem)}</p>` : nothing}
+      ${requiredScriptButton(database)}
     </section>`;
   }
 

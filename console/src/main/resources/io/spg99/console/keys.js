@@ -68,8 +68,8 @@ export class KeysPage {
           : key.permissions.map((permission) => t(permission)).join(', ');
     return html`<tr>
       <td class="name">${key.name} ${key.id === holder().id ? html`<small class="tag">${t('your_key')}</small>` : nothing}</td>
-      <td>${key.tenant ?? t(`sc_${key.scope}`)}</td>
-      <td class="wide">${permissions}</td>
+      <td>${key.database ? t('branches_of', key) : (key.tenant ?? t(`sc_${key.scope}`))}</td>
+      <td class="wide">${key.database ? t('own_branches') : permissions}</td>
       <td class="wide" title=${moment(key.last_used_at)}>${ago(key.last_used_at)}</td>
       <td class="wide">${key.expires_at ? moment(key.expires_at) : '∞'}</td>
       <td class="actions">
@@ -83,26 +83,28 @@ export class KeysPage {
   async create() {
     /** @type {{items: {name: string}[]}} */
     const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
-    const scopes = ['account', 'tenant', ...(holder().scope === 'global' ? ['global'] : [])];
+    const scopes = ['account', 'tenant', 'branches', ...(holder().scope === 'global' ? ['global'] : [])];
     let scope = 'account';
     ask({
       title: t('create_key'),
       action: t('create'),
       view: () => html`<label>${t('name')}<input name="name" required maxlength="200" autocomplete="off" autofocus /><small>${t('key_name_hint')}</small></label>
         <label
-          >${t('scope')}<select name="scope" @change=${(/** @type {Event} */ event) => (scope = /** @type {HTMLSelectElement} */ (event.target).value)}>
+          >${t('scope')}<select name="scope" @input=${(/** @type {Event} */ event) => (scope = /** @type {HTMLSelectElement} */ (event.target).value)}>
             ${scopes.map((word) => html`<option value=${word}>${t(`sc_${word}`)}</option>`)}
           </select></label
         >
-        ${scope === 'tenant'
+        ${scope === 'tenant' || scope === 'branches'
           ? html`<label>${t('tenant')}<select name="tenant">${tenants.items.map(({ name }) => html`<option>${name}</option>`)}</select></label>`
           : nothing}
-        <fieldset>
-          <legend>${t('permissions')}</legend>
-          ${PERMISSIONS.filter((permission) => scope !== 'tenant' || permission !== 'can_create_tenant').map(
-            (permission) => html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${t(permission)}</label>`,
-          )}
-        </fieldset>
+        ${scope === 'branches'
+          ? html`<label>${t('key_parent')}<input name="database" required autocomplete="off" spellcheck="false" /><small>${t('key_parent_hint')}</small></label>`
+          : html`<fieldset>
+                <legend>${t('permissions')}</legend>
+                ${PERMISSIONS.filter((permission) => scope !== 'tenant' || permission !== 'can_create_tenant').map(
+                  (permission) => html`<label class="check"><input type="checkbox" name="permissions" value=${permission} />${t(permission)}</label>`,
+                )}
+              </fieldset>`}
         <label>${t('expires')}<input name="expires_at" type="datetime-local" /><small>${t('expires_hint')}</small></label>`,
       work: async (form) => {
         const until = form.get('expires_at');
@@ -110,6 +112,7 @@ export class KeysPage {
           name: form.get('name'),
           scope: form.get('scope'),
           tenant: form.get('tenant') ?? undefined,
+          database: form.get('database') ?? undefined,
           permissions: form.getAll('permissions'),
           expires_at: until ? new Date(String(until)).toISOString() : undefined,
         });

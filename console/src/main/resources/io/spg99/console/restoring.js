@@ -56,7 +56,7 @@ function askToReplace(database, { word, view, fields, body, then }) {
     dismiss: () => t(isRunning ? 'close' : 'cancel'),
     dangerous: true,
     view: () => html`${view}
-      <p>${t('restore_clients')} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
+      <p>${t(`${word}_clients`)} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
       <p>${t('restore_undo', { retention: undoTimeText(retention) })}</p> ${fields}
       ${isRunning ? html`<progress aria-label=${t('restore_running')}></progress><p class="hint">${t('restore_running')}</p>` : nothing}`,
     work: async (form) => {

@@ -98,6 +98,7 @@
  * @property {string} name
  * @property {string} scope
  * @property {string | null} tenant
+ * @property {string | null} [database] the parent of a branch key
  * @property {string[]} permissions
  * @property {string} created_at
  * @property {string | null} expires_at

@@ -4,6 +4,11 @@ import { WORDS } from './words.js';
 
 const ACCESS_WORDS = {
   en: {
+    sc_branches: 'Branches of one database (for CI)',
+    key_parent: 'Database',
+    key_parent_hint: 'The key creates, resets and deletes its own branches of this database. It cannot open the database itself, or the Console.',
+    branches_of: 'Branches of {tenant} / {database}',
+    own_branches: 'Manage its own branches',
     create_tenant: 'Create tenant',
     no_tenants: 'No tenants yet',
     no_tenants_hint: 'A tenant owns databases, and has one PostgreSQL user for them.',
@@ -25,6 +30,11 @@ const ACCESS_WORDS = {
     revoked: '{name} is revoked.',
   },
   ru: {
+    sc_branches: 'Ветки одной базы (для CI)',
+    key_parent: 'База данных',
+    key_parent_hint: 'Ключ создаёт, сбрасывает и удаляет свои ветки этой базы. Сама база и консоль ему недоступны.',
+    branches_of: 'Ветки базы {tenant} / {database}',
+    own_branches: 'Управление своими ветками',
     create_tenant: 'Создать арендатора',
     no_tenants: 'Арендаторов пока нет',
     no_tenants_hint: 'Арендатор владеет базами; на все у него один пользователь PostgreSQL.',

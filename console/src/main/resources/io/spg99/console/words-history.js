@@ -141,10 +141,16 @@ const HISTORY_WORDS = {
     restore_done: '{name} is restored.',
     restore_failed: 'The data was not replaced: {why}',
     restore_unknown: 'The restore may still happen. Check the tab History before you try again.',
+    required_script: 'Script for CI branches',
+    required_script_hint:
+      'This SQL prepares every branch that a branch key creates or resets. Empty: none. After a change, their existing branches accept only the password of the tenant until they are reset.',
+    outdated_branches: 'These branches need a reset: {names}.',
     reset: 'Reset',
     reset_from_parent: 'Reset from parent',
     reset_title: 'Reset {name} from {parent}?',
     reset_hint: 'All data in {tenant} / {name} is replaced with what {parent} contains now. {parent} stays as it is.',
+    reset_clients:
+      'Clients notice a short pause, and transactions in progress fail. Roles are replaced too, but keep the passwords that were set in the branch. The connection string stays the same.',
     reset_done: '{name} now has the data of {parent}.',
   },
   ru: {
@@ -285,10 +291,16 @@ const HISTORY_WORDS = {
     restore_done: 'База {name} восстановлена.',
     restore_failed: 'Восстановление не удалось, база не изменилась: {why}',
     restore_unknown: 'Восстановление ещё может выполниться. Перед повтором проверьте вкладку «История».',
+    required_script: 'Скрипт для веток CI',
+    required_script_hint:
+      'Этот SQL выполняется в каждой ветке, которую создаёт или сбрасывает ключ для веток. Пусто: без скрипта. После изменения их прежние ветки до сброса принимают только пароль арендатора.',
+    outdated_branches: 'Эти ветки нужно сбросить: {names}.',
     reset: 'Сбросить',
     reset_from_parent: 'Сбросить к родительской',
     reset_title: 'Сбросить {name} к состоянию {parent}?',
     reset_hint: 'Все данные ветки {tenant} / {name} будут заменены текущими данными {parent}. База {parent} не изменится.',
+    reset_clients:
+      'Клиенты заметят короткую паузу, а текущие транзакции прервутся. Роли тоже заменяются, но сохраняют пароли, заданные в ветке. Строка подключения не меняется.',
     reset_done: 'Теперь в {name} данные базы {parent}.',
   },
 };

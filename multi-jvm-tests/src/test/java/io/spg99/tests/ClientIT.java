@@ -60,6 +60,7 @@ class ClientIT {
             "db list T O",
             "db show T/shop O",
             "db set T/shop --idle-timeout 1h O",
+            "db require-script T/shop O",
             "db start T/shop --wait O",
             "db scale T/shop L2 --wait O",
             "dsn T/shop O",
@@ -160,7 +161,7 @@ class ClientIT {
     void theDayHasEveryCommandThatHelpLists() throws Exception {
         String help = pipe("./spg99 --help").out();
         Set<String> listed = new TreeSet<>();
-        Matcher names = Pattern.compile("(?m)^  ([a-z_]+(?: [a-z]+)?)(?= |$)")
+        Matcher names = Pattern.compile("(?m)^  ([a-z_]+(?: [a-z-]+)?)(?= |$)")
                 .matcher(help.substring(help.indexOf("Use a platform:")));
         while (names.find()) {
             listed.add(names.group(1));
@@ -382,6 +383,37 @@ class ClientIT {
         // The changed branch, the reset one, the branch before the DELETE, the restore, its undoing, the copied rows.
         assertEquals(List.of("5001", "5000", "5000", "5000", "1", "5001"), counts, outcome.toString());
         assertTrue(outcome.out().contains("DELETE 5000 rows of public.sale"), outcome.toString());
+        assertFalse(outcome.toString().contains("postgres://"), "a DSN is in the log");
+    }
+
+    /** The job runs with only the branch key: twice, and once more right after its branch was deleted. */
+    @Test
+    void theRecipeForCiWorksAndCanBeRepeated() throws Exception {
+        for (String program : List.of("psql", "jq")) {
+            assumeTrue(isInstalled(program), program + " is not installed");
+        }
+        List<String> blocks = recipes(HISTORY_GUIDE.resolveSibling("branches-in-ci.md"));
+        assertEquals(5, blocks.size());
+        String push = blocks.get(2);
+        String close = blocks.get(3);
+        String keep = """
+                ./spg99 db branch web-shop/main pr-42 --if-not-exists
+                ./spg99 psql web-shop/pr-42 -c 'SELECT email, phone FROM customer'
+                ./spg99 db reset web-shop/pr-42 --yes
+                """;
+        String job = "(export SPG99_URL=%s SPG99_TOKEN=$CI_KEY PR=42\n%s)\n"
+                .formatted(dev.get("api_url"), close + push + push + keep + close + push + close + close);
+
+        Outcome outcome = pipe("set -eu -o pipefail\n" + blocks.get(0) + blocks.get(1) + job + blocks.get(4));
+
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        assertEquals(
+                4,
+                outcome.out()
+                        .lines()
+                        .filter(line -> line.contains("1@example.invalid"))
+                        .count(),
+                outcome.toString());
         assertFalse(outcome.toString().contains("postgres://"), "a DSN is in the log");
     }
 

@@ -8,10 +8,11 @@ import java.util.Set;
 /**
  * What is known of an API key; never the key itself.
  *
- * @param tenantId   the one tenant that it sees, with scope {@link Scope#TENANT}; empty with the others
+ * @param tenantId   the one tenant that it sees, with scope {@link Scope#TENANT} or {@link Scope#BRANCHES}
  * @param tenant     that tenant's name
  * @param expiresAt  from then on it is refused; empty for never
  * @param lastUsedAt to the minute
+ * @param parent     the database that it may branch, with scope {@link Scope#BRANCHES}
  */
 public record ApiKey(
         String id,
@@ -22,15 +23,43 @@ public record ApiKey(
         Set<Permission> permissions,
         Instant createdAt,
         Optional<Instant> expiresAt,
-        Optional<Instant> lastUsedAt) {
+        Optional<Instant> lastUsedAt,
+        Optional<Parent> parent) {
+
+    public record Parent(String id, String name) {}
 
     public ApiKey {
         permissions = Set.copyOf(permissions);
     }
 
+    /** A key that is not a branch key. */
+    public ApiKey(
+            String id,
+            String name,
+            Scope scope,
+            Optional<String> tenantId,
+            Optional<String> tenant,
+            Set<Permission> permissions,
+            Instant createdAt,
+            Optional<Instant> expiresAt,
+            Optional<Instant> lastUsedAt) {
+        this(id, name, scope, tenantId, tenant, permissions, createdAt, expiresAt, lastUsedAt, Optional.empty());
+    }
+
+    public boolean isBranchKey() {
+        return scope == Scope.BRANCHES;
+    }
+
+    /** Returns true if this is a branch key of that database. */
+    public boolean hasParent(String databaseId) {
+        return parent.map(Parent::id).filter(databaseId::equals).isPresent();
+    }
+
     /** @param owner id of a tenant */
     public boolean sees(String owner) {
-        return scope != Scope.TENANT || tenantId.filter(owner::equals).isPresent();
+        return scope == Scope.GLOBAL
+                || scope == Scope.ACCOUNT
+                || tenantId.filter(owner::equals).isPresent();
     }
 
     public boolean may(Permission permission) {

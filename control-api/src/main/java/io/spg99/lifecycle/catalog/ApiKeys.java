@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -28,8 +29,9 @@ public final class ApiKeys {
     private static final int ID_BYTES = 16;
 
     private static final String SELECT = "SELECT k.id, k.name, k.scope, k.tenant_id, t.name AS tenant, k.permissions,"
-            + " k.created_at, k.expires_at, k.last_used_at"
-            + " FROM catalog.api_key k LEFT JOIN catalog.tenant t ON t.id = k.tenant_id ";
+            + " k.created_at, k.expires_at, k.last_used_at, k.database_id, d.name AS database"
+            + " FROM catalog.api_key k LEFT JOIN catalog.tenant t ON t.id = k.tenant_id"
+            + " LEFT JOIN catalog.database d ON d.id = k.database_id ";
 
     private final Sql sql;
     private final Secrets secrets;
@@ -85,7 +87,22 @@ public final class ApiKeys {
         if ((scope == Scope.TENANT) != tenant.isPresent()) {
             throw new IllegalArgumentException("a tenant belongs to scope tenant alone: scope=" + scope);
         }
-        ApiKey key = key(name, scope, tenant, permissions, expiresAt);
+        return store(key(name, scope, tenant, permissions, expiresAt, Optional.empty()));
+    }
+
+    /** Creates a key for branches of {@code parent}. Its permissions apply only to those branches. */
+    public CompletionStage<NewApiKey> createBranchKey(
+            String name, Tenant tenant, DatabaseSpec parent, Optional<Instant> expiresAt) {
+        return store(key(
+                name,
+                Scope.BRANCHES,
+                Optional.of(tenant),
+                Set.of(Permission.CAN_CREATE_DB, Permission.CAN_SCALE, Permission.CAN_DELETE),
+                expiresAt,
+                Optional.of(new ApiKey.Parent(parent.databaseId(), parent.name()))));
+    }
+
+    private CompletionStage<NewApiKey> store(ApiKey key) {
         String secret = secrets.apiKey();
         return sql.transaction(connection -> {
             insert(connection, key, secret, "");
@@ -98,7 +115,8 @@ public final class ApiKeys {
             Scope scope,
             Optional<Tenant> tenant,
             Set<Permission> permissions,
-            Optional<Instant> expiresAt) {
+            Optional<Instant> expiresAt,
+            Optional<ApiKey.Parent> parent) {
         return new ApiKey(
                 secrets.id(),
                 name,
@@ -108,14 +126,15 @@ public final class ApiKeys {
                 permissions,
                 clock.instant(),
                 expiresAt,
-                Optional.empty());
+                Optional.empty(),
+                parent);
     }
 
     private static void insert(Connection connection, ApiKey key, String secret, String onConflict)
             throws SQLException {
         try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.api_key"
-                + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at)"
-                + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) " + onConflict)) {
+                + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at, database_id)"
+                + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) " + onConflict)) {
             insert.setString(1, key.id());
             insert.setString(2, Account.ONLY);
             insert.setString(3, key.name());
@@ -129,6 +148,7 @@ public final class ApiKeys {
                             key.permissions().stream().map(Permission::word).toArray()));
             insert.setTimestamp(8, Timestamp.from(key.createdAt()));
             insert.setTimestamp(9, key.expiresAt().map(Timestamp::from).orElse(null));
+            insert.setString(10, key.parent().map(ApiKey.Parent::id).orElse(null));
             insert.executeUpdate();
         }
     }
@@ -236,6 +256,7 @@ public final class ApiKeys {
 
     private static ApiKey key(ResultSet row) throws SQLException {
         String scope = row.getString("scope");
+        String parent = row.getString("database");
         return new ApiKey(
                 row.getString("id"),
                 row.getString("name"),
@@ -249,7 +270,8 @@ public final class ApiKeys {
                         .collect(Collectors.toSet()),
                 row.getTimestamp("created_at").toInstant(),
                 Optional.ofNullable(row.getTimestamp("expires_at")).map(Timestamp::toInstant),
-                Optional.ofNullable(row.getTimestamp("last_used_at")).map(Timestamp::toInstant));
+                Optional.ofNullable(row.getTimestamp("last_used_at")).map(Timestamp::toInstant),
+                Optional.ofNullable(row.getString("database_id")).map(id -> new ApiKey.Parent(id, parent)));
     }
 
     /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */

@@ -155,6 +155,10 @@ public final class Catalog implements AutoCloseable {
         return new AllowedAddressRows(sql, logins);
     }
 
+    public KeyBranches keyBranches() {
+        return new KeyBranches(sql, logins);
+    }
+
     public ApiKeys apiKeys() {
         return apiKeys;
     }

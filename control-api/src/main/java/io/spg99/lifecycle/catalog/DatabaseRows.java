@@ -74,6 +74,20 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** @param importSource if present, the database has the mark of an unfinished import from its first moment */
     public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses, Optional<String> importSource) {
+        return insert(spec, allowedAddresses, importSource, Optional.empty());
+    }
+
+    /** Enters a branch. If {@code creator} is a branch key, the branch belongs to it. */
+    public CompletionStage<Done> addBranch(DatabaseSpec spec, List<String> allowedAddresses, ApiKey creator) {
+        return insert(
+                spec, allowedAddresses, Optional.empty(), Optional.of(creator).filter(ApiKey::isBranchKey));
+    }
+
+    private CompletionStage<Done> insert(
+            DatabaseSpec spec,
+            List<String> allowedAddresses,
+            Optional<String> importSource,
+            Optional<ApiKey> branchKey) {
         return sql.transaction(connection -> {
                     try (PreparedStatement tenant = connection.prepareStatement(
                                     "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE");
@@ -104,6 +118,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                             passwords.add(connection, spec);
                             Migrations.refuseOlderPrograms(connection);
                         }
+                        if (branchKey.isPresent()) {
+                            KeyBranches.add(connection, spec.databaseId(), branchKey.get());
+                        }
                         UsageRows.begin(connection, spec, clock.instant());
                         return Done.getInstance();
                     } catch (SQLException e) {
@@ -129,10 +146,26 @@ public final class DatabaseRows implements DatabaseCatalog {
      */
     public CompletionStage<Page<DatabaseRow>> list(
             String tenantId, Optional<Lifecycle> state, Optional<String> parent, int limit, long offset) {
+        return list(tenantId, state, parent, Optional.empty(), limit, offset);
+    }
+
+    /** @param branchKey lists only the branches that belong to this key */
+    public CompletionStage<Page<DatabaseRow>> list(
+            String tenantId,
+            Optional<Lifecycle> state,
+            Optional<String> parent,
+            Optional<ApiKey> branchKey,
+            int limit,
+            long offset) {
         String filter = """
                 WHERE d.tenant_id = ? AND (?::text IS NULL OR %s = ?) AND (?::text IS NULL OR ? IN (
                     coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
-                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))""".formatted(ImportRows.SHOWN_STATE);
+                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))
+                AND (?::text IS NULL OR d.id IN (
+                    SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?))""".formatted(ImportRows.SHOWN_STATE);
+        String keyName = branchKey.map(ApiKey::name).orElse(null);
+        String keyParent =
+                branchKey.flatMap(ApiKey::parent).map(ApiKey.Parent::id).orElse(null);
         String word = state.map(Lifecycle::word).orElse(null);
         return sql.transaction(connection -> {
             try (PreparedStatement count =
@@ -145,9 +178,12 @@ public final class DatabaseRows implements DatabaseCatalog {
                     statement.setString(3, word);
                     statement.setString(4, parent.orElse(null));
                     statement.setString(5, parent.orElse(null));
+                    statement.setString(6, keyName);
+                    statement.setString(7, keyName);
+                    statement.setString(8, keyParent);
                 }
-                select.setInt(6, limit);
-                select.setLong(7, offset);
+                select.setInt(9, limit);
+                select.setLong(10, offset);
                 try (ResultSet total = count.executeQuery()) {
                     total.next();
                     return new Page<>(rows(select), total.getLong(1));
@@ -273,20 +309,20 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
-        return writeLogins(databaseId, scope, known).thenApply(changed -> Done.getInstance());
+        return writeLogins(databaseId, scope, known, RoleLogins.Sender.WRITER).thenApply(changed -> Done.getInstance());
     }
 
     @Override
     public CompletionStage<Done> replaceLogins(String databaseId, List<GenerationEvent.Login> known) {
-        return writeLogins(databaseId, LoginScope.ALL, known)
+        return writeLogins(databaseId, LoginScope.ALL, known, RoleLogins.Sender.SEAL)
                 .thenCompose(changed ->
                         changed ? logins.expiredEverywhere() : CompletableFuture.completedStage(Done.getInstance()));
     }
 
     /** Returns whether anything has changed. */
     private CompletionStage<Boolean> writeLogins(
-            String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
-        return RoleLogins.write(sql, databaseId, scope, known).whenComplete((changed, failure) -> {
+            String databaseId, LoginScope scope, List<GenerationEvent.Login> known, RoleLogins.Sender sender) {
+        return RoleLogins.write(sql, databaseId, scope, known, sender).whenComplete((changed, failure) -> {
             if (failure != null || changed) {
                 logins.written(failure);
             }
@@ -296,6 +332,11 @@ public final class DatabaseRows implements DatabaseCatalog {
     @Override
     public CompletionStage<List<GenerationEvent.Login>> loginsOf(String databaseId) {
         return RoleLogins.read(sql, databaseId);
+    }
+
+    @Override
+    public CompletionStage<List<GenerationEvent.Login>> ownLoginsOf(String databaseId) {
+        return RoleLogins.readOwn(sql, databaseId);
     }
 
     @Override

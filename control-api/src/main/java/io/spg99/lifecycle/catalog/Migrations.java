@@ -68,6 +68,7 @@ final class Migrations {
                     statement.execute(script("ended-sessions.sql"));
                     statement.execute(script("history.sql"));
                     statement.execute(script("revoked-keys.sql"));
+                    statement.execute(script("branch-keys.sql"));
                     statement.execute(script("allowed-addresses.sql"));
                     statement.execute(script("platform-keys.sql"));
                     statement.execute(script("table-restores.sql"));

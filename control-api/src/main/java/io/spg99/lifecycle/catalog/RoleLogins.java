@@ -19,6 +19,12 @@ import org.slf4j.LoggerFactory;
 /** The catalog's copy of the logins that owners have created, by database. {@link TenantLogins} reads it. */
 final class RoleLogins {
 
+    /** A new verifier from a writer was set in that database. One from a seal has come with the copied data. */
+    enum Sender {
+        WRITER,
+        SEAL
+    }
+
     private static final String REMOVE = "DELETE FROM catalog.login WHERE database_id = ? AND role <> ALL (?)";
 
     private static final String READ_ALL =
@@ -28,11 +34,12 @@ final class RoleLogins {
 
     /** A database that is being deleted may be gone already. */
     private static final String WRITE = """
-            INSERT INTO catalog.login (database_id, role, verifier, valid_until)
-            SELECT d.id, sent.role, sent.verifier, to_timestamp(sent.valid_until)
+            INSERT INTO catalog.login AS old (database_id, role, verifier, valid_until, own_verifier)
+            SELECT d.id, sent.role, sent.verifier, to_timestamp(sent.valid_until), CASE WHEN ? THEN sent.verifier END
             FROM catalog.database d, unnest(?, ?, ?) sent (role, verifier, valid_until) WHERE d.id = ?
             ON CONFLICT (database_id, role)
-                DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until""";
+                DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until,
+                    own_verifier = coalesce(nullif(excluded.own_verifier, old.verifier), old.own_verifier)""";
 
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
@@ -43,11 +50,12 @@ final class RoleLogins {
      *
      * @return whether anything has changed
      */
-    static CompletionStage<Boolean> write(Sql sql, String databaseId, LoginScope scope, List<Login> logins) {
+    static CompletionStage<Boolean> write(
+            Sql sql, String databaseId, LoginScope scope, List<Login> logins, Sender sender) {
         return sql.<Boolean>transaction(connection -> {
                     int removed = removeOthers(connection, databaseId, scope, logins);
                     List<Login> different = different(connection, databaseId, logins);
-                    return removed + upsert(connection, databaseId, different) > 0;
+                    return removed + upsert(connection, databaseId, different, sender) > 0;
                 })
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
@@ -60,8 +68,17 @@ final class RoleLogins {
     }
 
     static CompletionStage<List<Login>> read(Sql sql, String databaseId) {
+        return read(sql, READ_ALL, databaseId);
+    }
+
+    /** Returns the logins whose passwords were set in the database itself, oldest first. */
+    static CompletionStage<List<Login>> readOwn(Sql sql, String databaseId) {
+        return read(sql, READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role", databaseId);
+    }
+
+    private static CompletionStage<List<Login>> read(Sql sql, String query, String databaseId) {
         return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(READ_ALL)) {
+            try (PreparedStatement select = connection.prepareStatement(query)) {
                 select.setString(1, databaseId);
                 return logins(select);
             }
@@ -115,7 +132,8 @@ final class RoleLogins {
         }
     }
 
-    private static int upsert(Connection connection, String databaseId, List<Login> logins) throws SQLException {
+    private static int upsert(Connection connection, String databaseId, List<Login> logins, Sender sender)
+            throws SQLException {
         if (logins.isEmpty()) {
             return 0;
         }
@@ -123,10 +141,11 @@ final class RoleLogins {
         Object[] ends =
                 logins.stream().map(login -> login.validUntil().orElse(null)).toArray();
         try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
-            insert.setArray(1, roles(connection, logins));
-            insert.setArray(2, connection.createArrayOf("text", verifiers));
-            insert.setArray(3, connection.createArrayOf("int8", ends));
-            insert.setString(4, databaseId);
+            insert.setBoolean(1, sender == Sender.WRITER);
+            insert.setArray(2, roles(connection, logins));
+            insert.setArray(3, connection.createArrayOf("text", verifiers));
+            insert.setArray(4, connection.createArrayOf("int8", ends));
+            insert.setString(5, databaseId);
             return insert.executeUpdate();
         }
     }

@@ -11,7 +11,9 @@ public enum Scope {
     /** Everything of one account. */
     ACCOUNT,
     /** One tenant and its databases. */
-    TENANT;
+    TENANT,
+    /** Only the branches that it has created of one database. */
+    BRANCHES;
 
     public String word() {
         return name().toLowerCase(Locale.ROOT);

@@ -42,7 +42,7 @@ final class TenantLogins {
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
                     d.view ->> 'logical_replication' = 'true'
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
-             LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ?
+             LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
@@ -54,10 +54,10 @@ final class TenantLogins {
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
              JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
                  AND (l.role = asked.name OR t.pg_user = asked.tenant)
-             WHERE l.valid_until IS NULL OR l.valid_until > now()
+             WHERE (l.valid_until IS NULL OR l.valid_until > now()) AND NOT %1$s
              ORDER BY t.pg_user = asked.tenant DESC, l.created_at, d.id
              LIMIT 1)
-            ORDER BY tenant DESC""";
+            ORDER BY tenant DESC""".formatted(KeyBranches.IS_OUTDATED);
 
     private record Login(String user, String database) {}
 

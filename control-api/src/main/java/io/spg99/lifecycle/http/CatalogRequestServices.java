@@ -52,6 +52,7 @@ final class CatalogRequestServices implements RequestServices {
 
     @Override
     public CompletionStage<HttpResponse> perform(Route route, ApiRequest request) {
+        BranchKeyRules.checkFields(route, request);
         return idempotency.once(
                 request,
                 () -> route.handler().handle(request).thenApply(response -> {

@@ -99,9 +99,15 @@ final class ConsoleRoutes {
                         .find(request.body()
                                 .secret("key")
                                 .orElseThrow(() -> ApiError.badField("key", "field \"key\" is missing")));
-        return found.thenApply(key -> Responses.json(
-                        StatusCodes.OK, KeyRoutes.json(key.orElseThrow(ApiError::unauthorized)))
-                .addHeader(SessionCookie.set(request.http(), catalog.browsers().session(key.get()))));
+        return found.thenApply(valid -> {
+            ApiKey key = valid.orElseThrow(ApiError::unauthorized);
+            if (key.isBranchKey()) {
+                throw BranchKeyRules.refusal(key, "log in to the Console");
+            }
+            return Responses.json(StatusCodes.OK, KeyRoutes.json(key))
+                    .addHeader(
+                            SessionCookie.set(request.http(), catalog.browsers().session(key)));
+        });
     }
 
     private CompletionStage<HttpResponse> logout(ApiRequest request) {

@@ -34,8 +34,10 @@ final class CredentialRoutes {
     List<Route> routes() {
         String path = "/v2/tenants/{tenant}/dbs/{database}/credentials";
         return List.of(
-                Route.of(HttpMethods.GET, path, this::get).needs(Permission.CAN_CREATE_DB),
-                Route.of(HttpMethods.POST, path + "/rotate", this::rotate).needs(Permission.CAN_CREATE_DB));
+                Route.of(HttpMethods.GET, path, this::get).forBranchKeys().needs(Permission.CAN_CREATE_DB),
+                Route.of(HttpMethods.POST, path + "/rotate", this::rotate)
+                        .forBranchKeys()
+                        .needs(Permission.CAN_CREATE_DB));
     }
 
     /** Returns the fields with which a client connects to the database. They contain its password. */

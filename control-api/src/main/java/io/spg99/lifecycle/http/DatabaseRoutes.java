@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Page;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -70,6 +72,8 @@ final class DatabaseRoutes {
     /** A branch that takes longer is answered in the state {@code creating}, so that the client has its DSN. */
     private static final Duration LONGEST_BRANCH_WAIT = Duration.ofSeconds(10);
 
+    private static final Executor LOOK_AGAIN = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+
     record Found(Tenant tenant, DatabaseRow row) {
         String id() {
             return row.spec().databaseId();
@@ -102,19 +106,24 @@ final class DatabaseRoutes {
         String one = list + "/{database}";
         return List.of(
                 Route.of(HttpMethods.POST, list, this::create)
+                        .forBranchKeys()
                         .needs(Permission.CAN_CREATE_DB)
                         .body(CREATE),
-                Route.of(HttpMethods.GET, list, this::list).query("state", "parent", "limit", "offset"),
-                Route.of(HttpMethods.GET, one, request -> FailedBranches.explain(catalog, request, get(request))),
+                Route.of(HttpMethods.GET, list, this::list).forBranchKeys().query("state", "parent", "limit", "offset"),
+                Route.of(HttpMethods.GET, one, request -> FailedBranches.explain(catalog, request, get(request)))
+                        .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
+                        .forBranchKeys()
                         .needs(Permission.CAN_SCALE)
                         .body(CHANGE),
                 Route.of(HttpMethods.PUT, one, this::ensure)
+                        .forBranchKeys()
                         .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
                         .body(CHANGE),
                 Route.of(HttpMethods.DELETE, one, this::delete)
+                        .forBranchKeys()
                         .needs(Permission.CAN_DELETE)
-                        .query("force"),
+                        .query("force", "if_exists"),
                 Route.of(HttpMethods.POST, one + "/start", this::start).needs(Permission.CAN_SCALE),
                 Route.of(HttpMethods.POST, one + "/stop", this::stop).needs(Permission.CAN_SCALE),
                 Route.of(HttpMethods.POST, one + "/scale", this::scale)
@@ -144,6 +153,9 @@ final class DatabaseRoutes {
         }
         Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
+        if (from.isEmpty() && request.key().isBranchKey()) {
+            throw BranchKeyRules.refusal(request.key(), "create an empty database");
+        }
         Optional<String> importSource = ImportField.read(request.body());
         CompletionStage<Tenant> supported = TenantRoutes.find(catalog, request)
                 .thenCompose(tenant ->
@@ -151,12 +163,14 @@ final class DatabaseRoutes {
         return supported.thenCompose(tenant -> {
             if (from.isPresent()) {
                 return sources.named(tenant, from.get())
-                        .thenCompose(parent -> branch(
-                                spec(request, tenant, name, view(parent).poolMode()),
-                                parent,
-                                from.get(),
-                                start,
-                                allowed));
+                        .thenCompose(parent -> BranchKeyRules.forBranch(catalog, request.key(), parent, from.get())
+                                .thenCompose(checked -> branch(
+                                        request.key(),
+                                        spec(request, tenant, name, view(parent).poolMode()),
+                                        parent,
+                                        checked,
+                                        start,
+                                        allowed)));
             }
             DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION);
             return catalog.databases()
@@ -182,8 +196,8 @@ final class DatabaseRoutes {
         requireNotReserved(name);
         DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION).withFrom(from);
         return ReadersFields.requireSupport(request.body(), services)
-                .thenCompose(done ->
-                        addBranch(spec, AddressesField.read(request.body()).orElse(List.of()), false));
+                .thenCompose(done -> addBranch(
+                        request.key(), spec, AddressesField.read(request.body()).orElse(List.of()), false));
     }
 
     /** @param poolMode applies unless the request names one */
@@ -203,7 +217,12 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> branch(
-            DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start, Optional<List<String>> allowed) {
+            ApiKey key,
+            DatabaseSpec empty,
+            DatabaseRow parent,
+            FromField from,
+            boolean start,
+            Optional<List<String>> allowed) {
         return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
             Copy copy = from.copyOf(source);
             DatabaseSpec spec = empty.withFrom(copy);
@@ -211,15 +230,16 @@ final class DatabaseRoutes {
             return PrepareField.requireSupport(services, copy)
                     .thenCompose(supported ->
                             catalog.allowedAddresses().of(parent.spec().databaseId()))
-                    .thenCompose(inherited -> addBranch(spec, allowed.orElse(inherited), start))
+                    .thenCompose(inherited -> addBranch(key, spec, allowed.orElse(inherited), start))
                     .thenApply(
                             response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
         });
     }
 
-    private CompletionStage<HttpResponse> addBranch(DatabaseSpec spec, List<String> allowed, boolean start) {
+    private CompletionStage<HttpResponse> addBranch(
+            ApiKey key, DatabaseSpec spec, List<String> allowed, boolean start) {
         return catalog.databases()
-                .add(spec, allowed)
+                .addBranch(spec, allowed, key)
                 .thenCompose(added -> credentials.fields(spec))
                 .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
                         .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)));
@@ -288,9 +308,11 @@ final class DatabaseRoutes {
         Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
         int limit = request.limit();
         long offset = request.offset();
+        Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> parentFilter(request, tenant)
-                        .thenCompose(parent -> catalog.databases().list(tenant.id(), state, parent, limit, offset)))
+                        .thenCompose(parent ->
+                                catalog.databases().list(tenant.id(), state, parent, branchKey, limit, offset)))
                 .thenCompose(page -> withAddresses(
                                 page.items().stream().map(DatabaseRoutes::view).toList())
                         .thenApply(items -> Responses.json(
@@ -412,17 +434,28 @@ final class DatabaseRoutes {
                                 : answers.of(good, reply)));
     }
 
-    /** Creates it, or gives it the settings that are named: who repeats this changes nothing the second time. */
+    /** Creates the database, or gives it the settings that are named. Repeating the request changes nothing. */
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {
         String name = request.name("database");
+        Instant end = Instant.now().plus(settings.requestTimeout().dividedBy(4));
         return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> changes.submit(
-                        tenant.id() + "/" + name,
-                        () -> catalog.databases()
-                                .find(tenant.id(), name)
-                                .thenCompose(row -> row.isPresent()
-                                        ? ensureExisting(request, new Found(tenant, row.get()))
-                                        : create(request, name, false))));
+                .thenCompose(tenant -> changes.submit(tenant.id() + "/" + name, () -> ensure(request, name, end)));
+    }
+
+    /** Waits until {@code end} for a database of that name to be deleted, as a job does that is run again at once. */
+    private CompletionStage<HttpResponse> ensure(ApiRequest request, String name, Instant end) {
+        return lookUp(catalog, request).thenCompose(found -> {
+            if (found.isEmpty()) {
+                return create(request, name, false);
+            }
+            DatabaseRow row = found.get().row();
+            if (row.state().equals(Lifecycle.DELETING.word()) && Instant.now().isBefore(end)) {
+                return CompletableFuture.supplyAsync(() -> ensure(request, name, end), LOOK_AGAIN)
+                        .thenCompose(Function.identity());
+            }
+            return BranchKeyRules.requireCurrent(catalog, request.key(), row)
+                    .thenCompose(current -> ensureExisting(request, found.get()));
+        });
     }
 
     /** An existing branch is not reset. Its DSN is in the answer again, because the first answer may have been lost. */
@@ -436,17 +469,24 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         boolean force = request.flag("force");
-        return find(request)
-                .thenCompose(found -> databases
-                        .delete(found.id(), force)
-                        .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
-                                ? CompletableFuture.completedStage(Responses.json(
-                                        StatusCodes.ACCEPTED,
-                                        fresh(
-                                                found.row().spec(),
-                                                Lifecycle.DELETING.word(),
-                                                found.row().createdAt())))
-                                : answers.of(StatusCodes.ACCEPTED, reply)));
+        boolean ifExists = request.flag("if_exists");
+        return lookUp(catalog, request)
+                .thenCompose(found -> found.isEmpty() && ifExists
+                        ? CompletableFuture.completedStage(HttpResponse.create().withStatus(StatusCodes.NO_CONTENT))
+                        : delete(found.orElseThrow(DatabaseAnswers::notFound), force));
+    }
+
+    private CompletionStage<HttpResponse> delete(Found found, boolean force) {
+        return databases
+                .delete(found.id(), force)
+                .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
+                        ? CompletableFuture.completedStage(Responses.json(
+                                StatusCodes.ACCEPTED,
+                                fresh(
+                                        found.row().spec(),
+                                        Lifecycle.DELETING.word(),
+                                        found.row().createdAt())))
+                        : answers.of(StatusCodes.ACCEPTED, reply));
     }
 
     private CompletionStage<HttpResponse> start(ApiRequest request) {
@@ -510,21 +550,30 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<Found> find(ApiRequest request) {
-        return find(catalog, request);
+        return findEvenIfOutdated(catalog, request);
     }
 
-    /** The database that the path names, if the request's key sees it. */
+    /** Returns the database that the path names. Fails unless the request's key may get at its contents. */
     static CompletionStage<Found> find(Catalog catalog, ApiRequest request) {
+        return findEvenIfOutdated(catalog, request)
+                .thenCompose(found -> BranchKeyRules.requireCurrent(catalog, request.key(), found.row())
+                        .thenApply(current -> found));
+    }
+
+    static CompletionStage<DatabaseRow> findRow(Catalog catalog, ApiRequest request) {
+        return find(catalog, request).thenApply(Found::row);
+    }
+
+    /** For requests that reveal no contents: a branch key also finds a branch that lacks the required script. */
+    static CompletionStage<Found> findEvenIfOutdated(Catalog catalog, ApiRequest request) {
+        return lookUp(catalog, request).thenApply(found -> found.orElseThrow(DatabaseAnswers::notFound));
+    }
+
+    private static CompletionStage<Optional<Found>> lookUp(Catalog catalog, ApiRequest request) {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.databases()
                         .find(tenant.id(), request.path("database"))
-                        .thenApply(row -> new Found(tenant, row.orElseThrow(DatabaseAnswers::notFound))));
-    }
-
-    /** The database that the path names, as the catalog knows it; fails with 404, also if the request's key does not see it. */
-    static CompletionStage<DatabaseRow> findRow(Catalog catalog, ApiRequest request) {
-        return TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> catalog.databases().find(tenant.id(), request.path("database")))
-                .thenApply(row -> row.orElseThrow(DatabaseAnswers::notFound));
+                        .thenCompose(row -> BranchKeyRules.visible(catalog, request.key(), row))
+                        .thenApply(row -> row.map(seen -> new Found(tenant, seen))));
     }
 }

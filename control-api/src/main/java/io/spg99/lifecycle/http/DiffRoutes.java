@@ -88,6 +88,7 @@ final class DiffRoutes {
 
     List<Route> routes() {
         return List.of(Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/dbs/{database}/diff", this::diff)
+                .forBranchKeys()
                 .needs(Permission.CAN_CREATE_DB)
                 .query(AGAINST, AT, AGAINST_AT)
                 .raw());
@@ -98,6 +99,9 @@ final class DiffRoutes {
         sql.extendTimeout(request.http());
         Moment at = moment(request, AT);
         Moment againstAt = moment(request, AGAINST_AT);
+        if (request.key().isBranchKey() && !(at.equals(Moment.NOW) && againstAt.equals(Moment.NOW))) {
+            throw BranchKeyRules.refusal(request.key(), "compare earlier moments");
+        }
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> against(request, found).thenCompose(other -> {
                     Side own = new Side(found.row(), at, AT);
@@ -124,6 +128,7 @@ final class DiffRoutes {
             String name = withoutTenant(found.tenant(), named.get());
             return catalog.databases()
                     .find(found.tenant().id(), name)
+                    .thenCompose(row -> BranchKeyRules.comparable(catalog, request.key(), row))
                     .thenApply(row -> row.orElseThrow(
                             () -> ApiError.notFound("this tenant has no database \"" + name + "\" to compare with")));
         }
@@ -131,6 +136,7 @@ final class DiffRoutes {
         if (parent.isPresent()) {
             return catalog.databases()
                     .find(found.tenant().id(), parent.get())
+                    .thenCompose(row -> BranchKeyRules.comparable(catalog, request.key(), row))
                     .thenApply(row -> row.filter(
                                     same -> same.spec().databaseId().equals(parent.get()))
                             .orElseThrow(() -> badParameter(AGAINST, "is needed, because the parent was deleted")));

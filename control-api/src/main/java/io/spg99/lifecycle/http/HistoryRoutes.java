@@ -46,6 +46,7 @@ final class HistoryRoutes {
         return List.of(
                 Route.of(HttpMethods.GET, one + "/history", this::show).query("limit", "before"),
                 Route.of(HttpMethods.POST, one + "/restore", this::restore)
+                        .forBranchKeys()
                         .needs(Permission.CAN_DELETE)
                         .body(List.of(AT, FromField.NAME)));
     }
@@ -78,9 +79,9 @@ final class HistoryRoutes {
                     "send either \"at\" to restore the database to a moment of its own history,"
                             + " or \"from\" (which can contain \"at\") to reset it from another database");
         }
-        return DatabaseRoutes.find(catalog, request)
+        return DatabaseRoutes.findEvenIfOutdated(catalog, request)
                 .thenCompose(found -> from.isPresent()
-                        ? reset(request.key(), found, from.get())
+                        ? catalog.keyBranches().reopening(found.id(), () -> reset(request.key(), found, from.get()))
                         : replace(found, found.row(), at.orElseThrow(), AT, source -> new Copy(source, true)));
     }
 
@@ -95,7 +96,8 @@ final class HistoryRoutes {
             if (!row.spec().databaseId().equals(target.id())) {
                 KeyRights.require(key, Permission.CAN_CREATE_DB, "a reset gives access to the data of its source");
             }
-            return replace(found, row, from.moment(), FromField.AT, from::copyOf);
+            return BranchKeyRules.forReset(catalog, key, found.row(), row, from)
+                    .thenCompose(checked -> replace(found, row, checked.moment(), FromField.AT, checked::copyOf));
         });
     }
 

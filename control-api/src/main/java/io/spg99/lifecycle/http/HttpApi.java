@@ -83,6 +83,7 @@ public final class HttpApi {
                         new UsageRoutes(services).routes(),
                         new MetricsRoutes(services).routes(),
                         new KeyRoutes(services, settings).routes(),
+                        new RequiredScriptRoutes(services).routes(),
                         new TenantRoutes(services, settings).routes(),
                         new AllDatabasesRoutes(services).routes(),
                         new DatabaseRoutes(services, settings).routes(),

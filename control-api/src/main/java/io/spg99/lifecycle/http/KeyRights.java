@@ -16,6 +16,9 @@ final class KeyRights {
      * @throws ApiError 403, naming what is missing
      */
     static ApiKey check(Route route, ApiKey key) {
+        if (key.isBranchKey() && route.access() != Route.Access.BRANCH_KEY) {
+            throw BranchKeyRules.refusal(key, "make this request");
+        }
         if (route.access() == Route.Access.ACCOUNT && key.scope() == Scope.TENANT) {
             throw ApiError.forbidden(
                     "this API key is limited to one tenant: use one with scope account",

@@ -2,11 +2,13 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.NewApiKey;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
 import java.time.Instant;
 import java.util.Arrays;
@@ -36,10 +38,12 @@ final class KeyRoutes {
     private static final List<String> PERMISSIONS =
             Arrays.stream(Permission.values()).map(Permission::word).toList();
 
+    private final ApiServices services;
     private final Catalog catalog;
     private final ApiSettings settings;
 
     KeyRoutes(ApiServices services, ApiSettings settings) {
+        this.services = services;
         this.settings = settings;
         this.catalog = services.catalog();
     }
@@ -49,12 +53,12 @@ final class KeyRoutes {
                 Route.of(HttpMethods.POST, "/v2/keys", this::create)
                         .accountWide()
                         .needs(Permission.values())
-                        .body(List.of("name", "scope", "tenant", "permissions", "expires_at")),
+                        .body(List.of("name", "scope", "tenant", "database", "permissions", "expires_at")),
                 Route.of(HttpMethods.POST, "/v2/admin-keys", this::recover)
                         .open()
                         .body(List.of("name")),
                 Route.of(HttpMethods.GET, "/v2/keys", this::list).accountWide().query("limit", "offset"),
-                Route.of(HttpMethods.GET, "/v2/keys/{key}", this::get),
+                Route.of(HttpMethods.GET, "/v2/keys/{key}", this::get).forBranchKeys(),
                 Route.of(HttpMethods.DELETE, "/v2/keys/{key}", this::revoke)
                         .accountWide()
                         .needs(Permission.values()),
@@ -77,8 +81,15 @@ final class KeyRoutes {
         if (expiresAt.filter(end -> !end.isAfter(Instant.now())).isPresent()) {
             throw ApiError.badField("expires_at", "field \"expires_at\" is in the past: give a time in the future");
         }
-        Scope scope =
-                body.word("scope", Scope::parse, SCOPES).orElse(body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT);
+        Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
+        if (scope == Scope.BRANCHES) {
+            return createBranchKey(body, name, expiresAt).thenApply(KeyRoutes::created);
+        }
+        if (body.has("database")) {
+            throw ApiError.badField(
+                    "database",
+                    "field \"database\" is allowed only with scope branches: remove it, or change the scope");
+        }
         if (scope == Scope.GLOBAL && request.key().scope() != Scope.GLOBAL) {
             throw ApiError.forbidden(
                     "only a global API key can create a global key: choose scope account or tenant",
@@ -92,6 +103,38 @@ final class KeyRoutes {
         return tenant(scope, body)
                 .thenCompose(tenant -> catalog.apiKeys().create(name, scope, tenant, permissions, expiresAt))
                 .thenApply(KeyRoutes::created);
+    }
+
+    private static Scope defaultScope(JsonBody body) {
+        if (body.has("database")) {
+            return Scope.BRANCHES;
+        }
+        return body.has("tenant") ? Scope.TENANT : Scope.ACCOUNT;
+    }
+
+    private CompletionStage<NewApiKey> createBranchKey(JsonBody body, String name, Optional<Instant> expiresAt) {
+        if (!body.words("permissions", Permission::parse, PERMISSIONS).isEmpty()) {
+            throw ApiError.badField(
+                    "permissions", "a branch key has fixed permissions: leave out field \"permissions\"");
+        }
+        String database = body.label("database")
+                .orElseThrow(() -> ApiError.badField(
+                        "database", "scope branches needs field \"database\" with the parent's name or id"));
+        return tenant(Scope.BRANCHES, body)
+                .thenApply(Optional::orElseThrow)
+                .thenCompose(tenant -> parent(tenant, database)
+                        .thenCompose(parent -> FeatureGate.require(services, "branch keys")
+                                .thenCompose(
+                                        open -> catalog.apiKeys().createBranchKey(name, tenant, parent, expiresAt))));
+    }
+
+    private CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
+        return catalog.databases()
+                .find(tenant.id(), database)
+                .thenApply(row -> row.map(DatabaseRow::spec)
+                        .orElseThrow(() -> ApiError.badField(
+                                "database",
+                                "the tenant has no database \"" + database + "\": GET …/dbs lists its databases")));
     }
 
     /** Creates an admin key for an operator who has none. The secret is sent only after the event is stored. */
@@ -117,16 +160,17 @@ final class KeyRoutes {
     }
 
     private CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
-        if (scope != Scope.TENANT) {
+        if (scope != Scope.TENANT && scope != Scope.BRANCHES) {
             if (body.has("tenant")) {
                 throw ApiError.badField(
-                        "tenant", "field \"tenant\" is allowed only with scope tenant: remove it, or change the scope");
+                        "tenant",
+                        "field \"tenant\" is allowed only with scope tenant or branches: remove it, or change the scope");
             }
             return CompletableFuture.completedStage(Optional.empty());
         }
         String wanted = body.label("tenant")
                 .orElseThrow(() -> ApiError.badField(
-                        "tenant", "scope tenant needs field \"tenant\" with the tenant's name or id"));
+                        "tenant", "scope " + scope.word() + " needs field \"tenant\" with the tenant's name or id"));
         return catalog.tenants().find(wanted).thenApply(found -> {
             if (found.isEmpty()) {
                 throw ApiError.badField(
@@ -182,6 +226,7 @@ final class KeyRoutes {
         json.put("name", key.name());
         json.put("scope", key.scope().word());
         json.put("tenant", key.tenant());
+        json.put("database", key.parent().map(ApiKey.Parent::name));
         json.put(
                 "permissions",
                 key.permissions().stream().sorted().map(Permission::word).toList());

@@ -32,7 +32,9 @@ record Route(
 
     enum Access {
         OPEN,
-        /** Any key; a tenant that it does not see is not there for it. */
+        /** Any key, including a branch key. */
+        BRANCH_KEY,
+        /** Any key but a branch key. A tenant that the key does not see gets 404. */
         KEY,
         /** One that sees the whole account. */
         ACCOUNT
@@ -54,6 +56,14 @@ record Route(
     /** Not for keys of one tenant. */
     Route accountWide() {
         return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, handler);
+    }
+
+    /**
+     * Admits branch keys, which all other routes refuse. The handler must find its database with {@link
+     * DatabaseRoutes#find}, and must not use the tenant's password.
+     */
+    Route forBranchKeys() {
+        return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, handler);
     }
 
     Route needs(Permission... permissions) {

@@ -44,7 +44,9 @@ final class TenantRoutes {
                         .accountWide()
                         .needs(Permission.CAN_CREATE_TENANT)
                         .body(List.of("name")),
-                Route.of(HttpMethods.GET, "/v2/tenants", this::list).query("limit", "offset"),
+                Route.of(HttpMethods.GET, "/v2/tenants", this::list)
+                        .forBranchKeys()
+                        .query("limit", "offset"),
                 Route.of(HttpMethods.GET, "/v2/tenants/{tenant}", this::get),
                 Route.of(HttpMethods.PUT, "/v2/tenants/{tenant}", this::ensure)
                         .accountWide()

@@ -83,7 +83,8 @@ class KeysTest {
             String request = route.method().value() + " " + path(route, "looked_at");
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
             boolean looks = route.method().value().equals("GET")
-                    && !route.pattern().matches(".*(credentials|rotation|timelines|diff|table-restores).*");
+                    && !route.pattern()
+                            .matches(".*(credentials|required-script|rotation|timelines|diff|table-restores).*");
             assertEquals(looks ? 200 : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

@@ -147,6 +147,7 @@ class OpenApiTest {
                         "CreateTenant",
                         "JoinNode",
                         "ReportImport",
+                        "RequireScript",
                         "RestoreDatabase",
                         "RestoreTable",
                         "RotateCa",

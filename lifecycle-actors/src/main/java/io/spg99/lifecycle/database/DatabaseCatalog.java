@@ -78,6 +78,11 @@ public interface DatabaseCatalog {
         return CompletableFuture.completedStage(List.of());
     }
 
+    /** Returns those of a database's logins whose passwords were set in it, and did not come from a parent. */
+    default CompletionStage<List<GenerationEvent.Login>> ownLoginsOf(String databaseId) {
+        return CompletableFuture.completedStage(List.of());
+    }
+
     /**
      * Stores lines of a database's server log for its tenant. The caller does not wait. Lines that cannot be written
      * soon are dropped and counted.

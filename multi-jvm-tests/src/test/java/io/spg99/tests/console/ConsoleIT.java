@@ -185,6 +185,45 @@ class ConsoleIT {
     }
 
     @Test
+    void givenADatabase_whenItGetsAScriptAndABranchKey_thenThatKeyCannotLogIn() {
+        String path = "/v2/tenants/demo/dbs/for-ci";
+        assertEquals(201, api.call("PUT", path, "{}").status());
+        try {
+            login(api);
+            page("#/databases/demo/for-ci/history");
+            browser.click("button", "Script for CI branches");
+            browser.write("dialog textarea", "DROP TABLE card");
+            browser.click("dialog button", "Save");
+            browser.see("body", "Saved.");
+            assertEquals(
+                    "DROP TABLE card",
+                    api.get(path + "/required-script").body().path("sql").asText());
+
+            page("#/keys");
+            browser.click("button", "Create API key");
+            browser.write("dialog input[name=name]", "ci");
+            choose("scope", "branches");
+            browser.see("dialog input[name=database]", "");
+            choose("tenant", "demo");
+            browser.write("dialog input[name=database]", "for-ci");
+            browser.click("dialog button", "Create");
+            browser.see("dialog", "Your new API key");
+            String secret = browser.text("dialog pre");
+            browser.click("dialog button", "Done");
+            browser.see("td", "Branches of demo / for-ci");
+
+            browser.click("button", "Log out");
+            browser.write("input[name=key]", secret);
+            browser.click("button", "Log in");
+            browser.see(".problem", "cannot log in to the Console");
+            List<String> complaints = browser.complaints();
+            assertTrue(complaints.stream().allMatch(line -> line.contains("403")), complaints::toString);
+        } finally {
+            api.delete(path);
+        }
+    }
+
+    @Test
     void givenAKeyThatOnlyLooks_whenItsHolderLogsIn_thenThereIsNothingToPress() {
         login(api);
         page("#/keys");

@@ -1,9 +1,12 @@
 package io.spg99.storage.history;
 
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -15,6 +18,7 @@ import java.util.Optional;
  * @param notBefore the new timeline's WAL begins at or after this position, and always after the cut
  * @param build the PostgreSQL build that the new timeline moves to; empty if it keeps the source's
  * @param prepare present for a masked or schema-only branch
+ * @param passwords for a reset: those that were set in the database, and that its roles get again
  */
 public record SealRequest(
         TimelineId timeline,
@@ -25,7 +29,30 @@ public record SealRequest(
         Contents contents,
         TimelineOwner owner,
         Optional<String> build,
-        Optional<Prepare> prepare) {
+        Optional<Prepare> prepare,
+        List<RoleLogin> passwords) {
+
+    /** With the longest verifiers and scripts, this many fit into a message between nodes. */
+    public static final int MOST_PASSWORDS = 200;
+
+    public SealRequest {
+        // An earlier release sends no list.
+        passwords = List.copyOf(Objects.requireNonNullElse(passwords, List.of()));
+    }
+
+    /** The seal sets no passwords. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build,
+            Optional<Prepare> prepare) {
+        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, List.of());
+    }
 
     /** The new timeline has the source's rows unchanged. */
     public SealRequest(
@@ -50,6 +77,10 @@ public record SealRequest(
             Contents contents,
             TimelineOwner owner) {
         this(timeline, image, source, cut, notBefore, contents, owner, Optional.empty());
+    }
+
+    public SealRequest withPasswords(List<RoleLogin> kept) {
+        return new SealRequest(timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept);
     }
 
     /**

@@ -196,8 +196,10 @@ final class SealReplay implements SealProtocol.Replay {
             times.ended("sql");
             if (preparation.isPresent()) {
                 server.prepare(preparation.get());
-                kept = new SealStatements(server.socket(), deadline).afterPreparation();
                 times.ended("prepare");
+            }
+            if (preparation.isPresent() || !request.passwords().isEmpty()) {
+                kept = new SealStatements(server.socket(), deadline).finishBranch(request.passwords());
             }
             server.shutDown();
             times.ended("shutdown");

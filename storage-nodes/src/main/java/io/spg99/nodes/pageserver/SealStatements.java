@@ -10,9 +10,11 @@ import io.spg99.storage.snapshot.SealedLogins;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +42,9 @@ final class SealStatements {
      */
     private static final String DETACH_SUBSCRIPTIONS =
             "UPDATE pg_subscription SET subenabled = false, subslotname = NULL, subconninfo = ''";
+
+    private static final String SET_PASSWORD = "UPDATE pg_authid SET rolpassword = ?, rolvaliduntil = to_timestamp(?)"
+            + " WHERE rolname = ? AND NOT rolsuper";
 
     /**
      * What the new timeline begins with.
@@ -84,9 +89,16 @@ final class SealStatements {
         }
     }
 
-    /** Reads the logins again, because a script may have changed them. Blocks. */
-    Kept afterPreparation() throws IOException {
-        try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
+    /** Sets the passwords of those roles that exist. Reads the logins again, which a script may also have changed. Blocks. */
+    Kept finishBranch(List<RoleLogin> passwords) throws IOException {
+        try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit);
+                PreparedStatement update = agent.prepareStatement(SET_PASSWORD)) {
+            for (RoleLogin login : passwords) {
+                update.setString(1, login.verifier());
+                update.setObject(2, login.validUntil().orElse(null), Types.BIGINT);
+                update.setString(3, login.role());
+                update.executeUpdate();
+            }
             return new Kept(List.of(), logins(agent));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);

@@ -252,7 +252,8 @@ public final class Restoration {
                 : Optional.of(database.spec().databaseId());
         stage = new Sealing(request.timeline());
         actor.pipe(
-                () -> Seals.make(actor, request, loginsOf),
+                () -> Seals.keepingOwnPasswords(actor, request)
+                        .thenCompose(complete -> Seals.make(actor, complete, loginsOf)),
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 

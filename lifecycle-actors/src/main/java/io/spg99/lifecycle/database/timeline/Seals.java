@@ -37,6 +37,24 @@ public final class Seals {
         });
     }
 
+    /** Adds the passwords that were set in the database to the request for its reset. Other requests stay the same. */
+    public static CompletionStage<SealRequest> keepingOwnPasswords(DatabaseContext actor, SealRequest request) {
+        if (request.contents() == SealRequest.Contents.UNCHANGED) {
+            return CompletableFuture.completedStage(request);
+        }
+        return actor.services()
+                .catalog()
+                .ownLoginsOf(request.owner().databaseId())
+                .thenApply(own -> request.withPasswords(own.stream()
+                        .limit(SealRequest.MOST_PASSWORDS)
+                        .map(Seals::roleLogin)
+                        .toList()));
+    }
+
+    private static RoleLogin roleLogin(Login login) {
+        return new RoleLogin(login.role(), login.verifier(), login.validUntil());
+    }
+
     private static CompletionStage<SealResult> compare(DatabaseContext actor, Sealed sealed, String databaseId) {
         return actor.services()
                 .timelines()
@@ -47,9 +65,7 @@ public final class Seals {
     }
 
     private static SealResult result(DatabaseContext actor, Sealed sealed, List<Login> before, List<RoleLogin> after) {
-        List<RoleLogin> known = before.stream()
-                .map(login -> new RoleLogin(login.role(), login.verifier(), login.validUntil()))
-                .toList();
+        List<RoleLogin> known = before.stream().map(Seals::roleLogin).toList();
         return new SealResult.Made(sealed, BroughtBack.of(known, after, sealed.preparedTransactions(), actor.now()));
     }
 

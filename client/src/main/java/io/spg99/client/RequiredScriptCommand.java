@@ -1,0 +1,47 @@
+package io.spg99.client;
+
+import java.util.List;
+
+/** {@code spg99 db require-script}. */
+final class RequiredScriptCommand {
+
+    private RequiredScriptCommand() {}
+
+    static Command command() {
+        return Command.of(
+                        "db require-script",
+                        "TENANT/DB",
+                        "Show or set the SQL that prepares the branches of branch keys.",
+                        RequiredScriptCommand::run)
+                .option("--file FILE", "Require the script in this file; - reads standard input.")
+                .option("--remove", "Require no script for new branches.")
+                .examples("acme/shop --file mask.sql", "acme/shop", "acme/shop --remove");
+    }
+
+    private static void run(Call call) {
+        if (call.has("--file") && call.has("--remove")) {
+            throw Failure.wrongCall("give either --file FILE or --remove");
+        }
+        DatabaseName name = call.database();
+        String path = name.path() + "/required-script";
+        Json answer = PrepareOptions.read(call, "--file")
+                .map(sql -> call.api().call("PUT", path, Json.object().with("sql", sql)))
+                .orElseGet(() -> call.api().call(call.has("--remove") ? "DELETE" : "GET", path, Json.NULL));
+        Json sql = answer.get("sql");
+        call.caller()
+                .say("%s requires %s script for the branches of its branch keys."
+                        .formatted(name, sql.isNull() ? "no" : "this"));
+        List<String> outdated =
+                answer.get("outdated_branches").items().stream().map(Json::text).toList();
+        if (!outdated.isEmpty()) {
+            call.caller()
+                    .say("These branches lack it, and accept only the tenant's password until they are reset: %s."
+                            .formatted(Cells.some(outdated)));
+        }
+        if (!call.output().isTable()) {
+            call.output().one(answer);
+        } else if (!sql.isNull() && !call.has("--file")) {
+            call.output().raw(sql.text());
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.spg99.lifecycle.catalog;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+
+/** Records which branches a branch key has created, and the script that their parent requires for them. */
+public final class KeyBranches {
+
+    /**
+     * A condition on {@code catalog.database d}: a branch key has created it, and its contents were not prepared with
+     * the script that is required now. This also covers a branch that was being created while the script was set.
+     */
+    static final String IS_OUTDATED = """
+            EXISTS (SELECT FROM catalog.key_branch WHERE database_id = d.id AND d.view IS NOT NULL
+                    AND required_sha256 <> coalesce(d.view #>> '{prepared,required_prepare_sha256}', ''))""";
+
+    private static final String REQUIRED_SHA256 = """
+            (SELECT encode(sha256(convert_to(script, 'UTF8')), 'hex')
+             FROM catalog.required_script WHERE database_id = ?)""";
+
+    /** @param isOutdated the branch lacks the required script, so only the tenant's password opens it */
+    public record KeyBranch(String parentId, String keyName, boolean isOutdated) {
+
+        /** Keys with the same name and parent share their branches, so that a new key can replace an old one. */
+        public boolean belongsTo(ApiKey key) {
+            return key.hasParent(parentId) && key.name().equals(keyName);
+        }
+    }
+
+    private final Sql sql;
+    private final TenantLogins logins;
+
+    KeyBranches(Sql sql, TenantLogins logins) {
+        this.sql = sql;
+        this.logins = logins;
+    }
+
+    /** Records a new branch, in the transaction that adds its row. */
+    static void add(Connection connection, String databaseId, ApiKey key) throws SQLException {
+        String parentId = key.parent().orElseThrow().id();
+        lock(connection, parentId);
+        execute(
+                connection,
+                "INSERT INTO catalog.key_branch VALUES (?, ?, ?, " + REQUIRED_SHA256 + ")",
+                databaseId,
+                parentId,
+                key.name(),
+                parentId);
+    }
+
+    /** Returns empty unless a branch key has created the database. */
+    public CompletionStage<Optional<KeyBranch>> find(String databaseId) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement("SELECT b.parent_id, b.key_name, " + IS_OUTDATED
+                    + " FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id WHERE d.id = ?")) {
+                select.setString(1, databaseId);
+                try (ResultSet row = select.executeQuery()) {
+                    return row.next()
+                            ? Optional.of(new KeyBranch(row.getString(1), row.getString(2), row.getBoolean(3)))
+                            : Optional.<KeyBranch>empty();
+                }
+            }
+        });
+    }
+
+    /** Returns the first 100 names of the parent's outdated branches. */
+    public CompletionStage<List<String>> outdated(String parentId) {
+        return sql.transaction(connection -> column(
+                connection,
+                "SELECT d.name FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id"
+                        + " WHERE b.parent_id = ? AND d.state <> 'deleting' AND " + IS_OUTDATED
+                        + " ORDER BY 1 LIMIT 100",
+                parentId));
+    }
+
+    public CompletionStage<Optional<String>> requiredScript(String parentId) {
+        return sql.transaction(connection ->
+                column(connection, "SELECT script FROM catalog.required_script WHERE database_id = ?", parentId)
+                        .stream()
+                        .findFirst());
+    }
+
+    /** Sets or removes the script, and completes when the Gateways know which branches are outdated. */
+    public CompletionStage<Done> require(String parentId, Optional<String> script) {
+        return sql.<Done>transaction(connection -> {
+                    lock(connection, parentId);
+                    execute(connection, "DELETE FROM catalog.required_script WHERE database_id = ?", parentId);
+                    if (script.isPresent()) {
+                        execute(
+                                connection,
+                                "INSERT INTO catalog.required_script VALUES (?, ?)",
+                                parentId,
+                                script.get());
+                    }
+                    execute(
+                            connection,
+                            "UPDATE catalog.key_branch SET required_sha256 = " + REQUIRED_SHA256
+                                    + " WHERE parent_id = ?",
+                            parentId,
+                            parentId);
+                    return Done.getInstance();
+                })
+                .whenComplete((done, failure) -> logins.written(failure))
+                .thenCompose(done -> logins.expiredEverywhere());
+    }
+
+    /** Runs a reset. If the branch was outdated, the result waits until no Gateway has that in its cache. */
+    public <T> CompletionStage<T> reopening(String databaseId, Supplier<CompletionStage<T>> reset) {
+        return find(databaseId)
+                .thenCompose(branch -> branch.filter(KeyBranch::isOutdated).isEmpty()
+                        ? reset.get()
+                        : reset.get()
+                                .whenComplete((result, failure) -> logins.written(failure))
+                                .thenCompose(
+                                        result -> logins.expiredEverywhere().thenApply(done -> result)));
+    }
+
+    /** Orders a new branch and a change of the script, so that the branch gets the newest digest. */
+    private static void lock(Connection connection, String parentId) throws SQLException {
+        if (column(connection, "SELECT id FROM catalog.database WHERE id = ? FOR NO KEY UPDATE", parentId)
+                .isEmpty()) {
+            throw new CatalogConflict("the database was deleted during this request");
+        }
+    }
+
+    private static void execute(Connection connection, String command, String... values) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(command)) {
+            for (int i = 0; i < values.length; i++) {
+                statement.setString(i + 1, values[i]);
+            }
+            statement.executeUpdate();
+        }
+    }
+
+    private static List<String> column(Connection connection, String query, String id) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (PreparedStatement select = connection.prepareStatement(query)) {
+            select.setString(1, id);
+            try (ResultSet rows = select.executeQuery()) {
+                while (rows.next()) {
+                    values.add(rows.getString(1));
+                }
+            }
+        }
+        return values;
+    }
+}

@@ -1,0 +1,154 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.model.Moment;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * What a branch key may do on the routes that admit it, and what may be copied into its branches. Other keys pass the
+ * checks, except for {@link #forReset}.
+ */
+final class BranchKeyRules {
+
+    /** A field that is not listed here is refused, so that a new setting is closed to these keys by default. */
+    private static final Set<String> FIELDS = Set.of(
+            "name",
+            "size",
+            "idle_timeout",
+            "min_profile",
+            "max_profile",
+            "autoscale",
+            "pool_mode",
+            "start_immediately",
+            "initial_scale",
+            RetentionFields.HISTORY,
+            RetentionFields.EXPIRY,
+            FromField.NAME);
+
+    private BranchKeyRules() {}
+
+    /** @param action completes "it cannot" */
+    static ApiError refusal(ApiKey key, String action) {
+        return ApiError.forbidden(
+                "this API key only manages its own branches of \"%s\", so it cannot %s"
+                        .formatted(key.parent().orElseThrow().name(), action),
+                Map.of("scope", key.scope().word()));
+    }
+
+    static void checkFields(Route route, ApiRequest request) {
+        if (request.caller().filter(ApiKey::isBranchKey).isEmpty()) {
+            return;
+        }
+        JsonBody body = request.body();
+        for (String field : route.body().orElse(List.of())) {
+            // Null clears some settings, such as the allowed addresses.
+            if (!FIELDS.contains(field) && (body.has(field) || body.isNull(field))) {
+                throw refusal(request.key(), "use field \"" + field + "\"");
+            }
+        }
+    }
+
+    /** Returns the database if the key sees it. Fails with 403 for the key's parent. */
+    static CompletionStage<Optional<DatabaseRow>> visible(Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
+        if (!key.isBranchKey() || row.isEmpty()) {
+            return CompletableFuture.completedStage(row);
+        }
+        String id = row.get().spec().databaseId();
+        if (key.hasParent(id)) {
+            return CompletableFuture.failedStage(refusal(key, "read or change that database itself"));
+        }
+        return catalog.keyBranches()
+                .find(id)
+                .thenApply(
+                        branch -> branch.filter(found -> found.belongsTo(key)).flatMap(own -> row));
+    }
+
+    /** Fails with 403 if the key's branch lacks the script that its parent requires now. */
+    static CompletionStage<Void> requireCurrent(Catalog catalog, ApiKey key, DatabaseRow row) {
+        if (!key.isBranchKey()) {
+            return CompletableFuture.completedStage(null);
+        }
+        return catalog.keyBranches().find(row.spec().databaseId()).thenAccept(branch -> {
+            if (branch.orElseThrow(DatabaseAnswers::notFound).isOutdated()) {
+                throw ApiError.forbidden(
+                        "\"" + row.spec().name() + "\" was not prepared with the script that its parent now requires:"
+                                + " reset the branch, or delete it",
+                        Map.of());
+            }
+        });
+    }
+
+    /** Returns the database if the key may read its schema. A script may remove secrets from the parent's schema. */
+    static CompletionStage<Optional<DatabaseRow>> comparable(Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
+        Optional<String> parentId = row.map(found -> found.spec().databaseId()).filter(key::hasParent);
+        if (parentId.isEmpty()) {
+            return visible(catalog, key, row)
+                    .thenCompose(seen -> seen.isEmpty()
+                            ? CompletableFuture.completedStage(seen)
+                            : requireCurrent(catalog, key, seen.get()).thenApply(current -> seen));
+        }
+        return catalog.keyBranches().requiredScript(parentId.get()).thenApply(script -> {
+            if (script.isPresent()) {
+                throw refusal(
+                        key, "read that database's schema without the required script: compare with a new branch");
+            }
+            return row;
+        });
+    }
+
+    /** Checks a request for a branch, and returns {@code from} with the required script, if there is one. */
+    static CompletionStage<FromField> forBranch(Catalog catalog, ApiKey key, DatabaseRow source, FromField from) {
+        if (!key.isBranchKey()) {
+            return CompletableFuture.completedStage(from);
+        }
+        if (!key.hasParent(source.spec().databaseId())) {
+            throw refusal(key, "copy another database");
+        }
+        return withRequiredScript(catalog, source, from);
+    }
+
+    /** The same for a reset. It binds every key, because the holder of the branch key can read the result. */
+    static CompletionStage<FromField> forReset(
+            Catalog catalog, ApiKey key, DatabaseRow target, DatabaseRow source, FromField from) {
+        String targetId = target.spec().databaseId();
+        String sourceId = source.spec().databaseId();
+        if (key.isBranchKey() || sourceId.equals(targetId)) {
+            return forBranch(catalog, key, source, from);
+        }
+        return catalog.keyBranches().find(targetId).thenCompose(branch -> {
+            if (branch.isEmpty()) {
+                return CompletableFuture.completedStage(from);
+            }
+            if (!branch.get().parentId().equals(sourceId)) {
+                throw ApiError.conflict("\"" + target.spec().name() + "\" belongs to a branch key, so it can be reset"
+                        + " only from its parent: create another branch instead");
+            }
+            return withRequiredScript(catalog, source, from);
+        });
+    }
+
+    private static CompletionStage<FromField> withRequiredScript(Catalog catalog, DatabaseRow parent, FromField from) {
+        if (from.keepPasswords()) {
+            throw ApiError.forbidden(
+                    "the branch of a branch key cannot have its parent's passwords: set new ones in the branch",
+                    Map.of());
+        }
+        return catalog.keyBranches().requiredScript(parent.spec().databaseId()).thenApply(script -> {
+            // An earlier moment can have tables and columns that the script does not know.
+            if (script.isPresent() && !from.moment().equals(Moment.NOW)) {
+                throw ApiError.forbidden(
+                        "\"" + parent.spec().name() + "\" requires a script, so the branch of a branch key can only"
+                                + " copy its present state: leave out field \"" + FromField.AT + "\"",
+                        Map.of());
+            }
+            return script.map(from::demanding).orElse(from);
+        });
+    }
+}

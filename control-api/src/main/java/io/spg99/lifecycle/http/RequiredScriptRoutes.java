@@ -1,0 +1,69 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Permission;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** The SQL that a database requires for all branches of its branch keys. {@link BranchKeyRules} applies it. */
+final class RequiredScriptRoutes {
+
+    private static final String SQL = "sql";
+
+    private final ApiServices services;
+    private final Catalog catalog;
+
+    RequiredScriptRoutes(ApiServices services) {
+        this.services = services;
+        this.catalog = services.catalog();
+    }
+
+    /** The script may contain secrets and decides who gets the rows, so it needs the permission to read the rows. */
+    List<Route> routes() {
+        String path = "/v2/tenants/{tenant}/dbs/{database}/required-script";
+        return List.of(
+                Route.of(HttpMethods.GET, path, request -> databaseId(request).thenCompose(this::show))
+                        .needs(Permission.CAN_CREATE_DB),
+                Route.of(HttpMethods.PUT, path, this::set)
+                        .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
+                        .body(List.of(SQL)),
+                Route.of(HttpMethods.DELETE, path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE));
+    }
+
+    private CompletionStage<HttpResponse> set(ApiRequest request) {
+        return databaseId(request).thenCompose(id -> {
+            Optional<String> script = PrepareField.script(request.body(), SQL);
+            if (script.isEmpty()) {
+                throw ApiError.badField(
+                        SQL, "field \"sql\" is missing: send the script, or use DELETE to require none");
+            }
+            return FeatureGate.require(services, "required scripts").thenCompose(open -> store(id, script));
+        });
+    }
+
+    private CompletionStage<HttpResponse> remove(ApiRequest request) {
+        return databaseId(request).thenCompose(id -> store(id, Optional.empty()));
+    }
+
+    private CompletionStage<HttpResponse> store(String databaseId, Optional<String> script) {
+        return catalog.keyBranches().require(databaseId, script).thenCompose(done -> show(databaseId));
+    }
+
+    private CompletionStage<HttpResponse> show(String databaseId) {
+        return catalog.keyBranches()
+                .requiredScript(databaseId)
+                .thenCombine(
+                        catalog.keyBranches().outdated(databaseId),
+                        (script, outdated) ->
+                                Responses.json(StatusCodes.OK, Map.of(SQL, script, "outdated_branches", outdated)));
+    }
+
+    private CompletionStage<String> databaseId(ApiRequest request) {
+        return DatabaseRoutes.find(catalog, request).thenApply(DatabaseRoutes.Found::id);
+    }
+}

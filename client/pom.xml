@@ -11,6 +11,11 @@
   <artifactId>client</artifactId>
   <description>The command line client of HTTP API v2: small, so that it starts at once</description>
 
+  <properties>
+    <!-- The class path of every command. Each further jar makes the start slower. -->
+    <client.libraries>jackson-core,snakeyaml,postgresql,zstd-jni</client.libraries>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -35,6 +40,18 @@
       <artifactId>zstd-jni</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.modelcontextprotocol.sdk</groupId>
+      <artifactId>mcp-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.modelcontextprotocol.sdk</groupId>
+      <artifactId>mcp-json-jackson2</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.spg99</groupId>
       <artifactId>test-rules</artifactId>
       <scope>test</scope>
@@ -56,8 +73,21 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <includeArtifactIds>jackson-core,snakeyaml,postgresql,zstd-jni</includeArtifactIds>
+              <includeArtifactIds>${client.libraries}</includeArtifactIds>
               <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The launcher adds these for 'spg99 mcp' only. -->
+            <id>mcp</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeArtifactIds>${client.libraries}</excludeArtifactIds>
+              <outputDirectory>${project.build.directory}/dist/lib/mcp</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -52,6 +52,7 @@ copy() {
 copy lib "$here"/target/dist/lib/*.jar
 copy tools "$here"/target/dist/tools/*.jar
 copy client "$home"/client/target/dist/lib/*.jar
+copy client/mcp "$home"/client/target/dist/lib/mcp/*.jar
 cp -R "$home/docs" "$stage/$name/docs"
 copy . "$home/spg99" "$here/node.conf"
 copy kubernetes "$here"/kubernetes/*

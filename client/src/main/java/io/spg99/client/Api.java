@@ -45,8 +45,8 @@ final class Api {
     /** Longer than the server's own request timeout. */
     private static final int ANSWER_MILLIS = 90_000;
 
-    /** The server gives a schema diff the time limit of SQL, which is five minutes by default. */
-    private static final int DIFF_MILLIS = 360_000;
+    /** The server gives SQL and schema diffs five minutes by default. */
+    private static final int SQL_MILLIS = 360_000;
 
     private static final int QUEUED_LINES = 1000;
 
@@ -187,7 +187,7 @@ final class Api {
         }
         connection.setRequestMethod(method);
         connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(path.matches(".*/dbs/[^/]+/diff(\\?.*)?") ? DIFF_MILLIS : ANSWER_MILLIS);
+        connection.setReadTimeout(path.matches(".*/dbs/[^/]+/(diff|sql)(\\?.*)?") ? SQL_MILLIS : ANSWER_MILLIS);
         // The key must not follow to wherever a redirect points.
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "*/*");

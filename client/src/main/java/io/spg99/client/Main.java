@@ -43,7 +43,7 @@ public final class Main {
                         RotateCommands.all().stream(),
                         PointCommands.all().stream(),
                         TimelineCommands.all().stream(),
-                        Stream.of(ApplyCommand.command()),
+                        Stream.of(ApplyCommand.command(), McpCommand.command()),
                         ProfileCommands.all().stream(),
                         Stream.of(Completion.command(), Completion.candidates()))
                 .flatMap(all -> all)

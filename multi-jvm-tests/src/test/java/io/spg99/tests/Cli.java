@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 /** Runs {@code ./spg99} against a {@code dev}, for databases of its first tenant. */
 public final class Cli {
 
-    private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
+    static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
 
     public record Outcome(int exitCode, String out, String err) {
         /** Fails the test unless the command has succeeded. */

@@ -1,0 +1,56 @@
+package io.spg99.client;
+
+import io.spg99.client.mcp.Access;
+import io.spg99.client.mcp.ApiCalls;
+import io.spg99.client.mcp.ToolFailure;
+import io.spg99.client.mcp.ToolServer;
+import java.io.IOException;
+
+/** {@code spg99 mcp}. This class must not use the SDK, because only that command has it on the class path. */
+final class McpCommand {
+
+    private McpCommand() {}
+
+    static Command command() {
+        return Command.of(
+                        "mcp",
+                        "",
+                        "Serve the Model Context Protocol to a coding agent; read-only by default.",
+                        McpCommand::serve)
+                .option("--allow-branches", "Let the agent create branches, and change only those.")
+                .option("--allow-writes", "Also let the agent apply migrations and change any database.")
+                .examples("", "--allow-branches --profile staging");
+    }
+
+    private static void serve(Call call) throws IOException {
+        if (call.has("--output")) {
+            throw Failure.wrongCall("--output does not apply to mcp, which always writes JSON-RPC messages");
+        }
+        Access access = call.has("--allow-writes")
+                ? Access.WRITES
+                : call.has("--allow-branches") ? Access.BRANCHES : Access.READ_ONLY;
+        Caller caller = call.caller();
+        if (caller.terminal().isPresent()) {
+            caller.say("Waiting for an MCP client on standard input. Add this command to your agent's MCP servers.");
+        }
+        ToolServer.serve(calls(call), access, caller.in(), caller.out());
+    }
+
+    /** Each request finds the server again, because an agent often starts before the platform, and outlives it. */
+    private static ApiCalls calls(Call call) {
+        return (method, path, body) -> {
+            try {
+                Api api = new Api(Server.choose(call.caller(), call.value("--profile")), call.command());
+                Api.Answer answer = api.send(method, path, body);
+                if (!answer.good()) {
+                    throw api.failure(path, answer);
+                }
+                return answer.text();
+            } catch (Failure e) {
+                boolean outcomeUnknown = e.isTemporary() && !method.equals("GET");
+                throw new ToolFailure(e.getMessage()
+                        + (outcomeUnknown ? "; before you repeat a change, check whether it was made" : ""));
+            }
+        };
+    }
+}

@@ -1,0 +1,152 @@
+package io.spg99.client.mcp;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.modelcontextprotocol.json.McpJsonMapper;
+import io.modelcontextprotocol.json.TypeRef;
+import io.modelcontextprotocol.spec.McpSchema;
+import io.modelcontextprotocol.spec.McpServerSession;
+import io.modelcontextprotocol.spec.McpServerTransport;
+import io.modelcontextprotocol.spec.McpServerTransportProvider;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * Carries the SDK's messages, one in each line. The SDK's own transport for stdio stops reading after a malformed line,
+ * and drops the answers that are due when the input ends.
+ */
+final class StdioTransport implements McpServerTransportProvider {
+
+    static final int MOST_LINE_BYTES = 4 << 20;
+
+    /** Each call can hold 10 MiB of rows. Further requests wait in the pipe. */
+    private static final int MOST_CALLS = 8;
+
+    /** Longer than any tool takes. */
+    private static final Duration CALL_LIMIT = Duration.ofMinutes(30);
+
+    /** How long running calls may continue after the end of the input. */
+    private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
+
+    private final McpJsonMapper mapper;
+    private final PrintStream out;
+    private final Semaphore calls = new Semaphore(MOST_CALLS);
+
+    private @Nullable McpServerSession session;
+
+    StdioTransport(McpJsonMapper mapper, PrintStream out) {
+        this.mapper = mapper;
+        this.out = out;
+    }
+
+    /** Returns when the input has ended and its requests are answered. */
+    void serve(InputStream input) throws IOException {
+        InputStream in = new BufferedInputStream(input);
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        try {
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                if (next == '\n') {
+                    receive(line);
+                    line.reset();
+                } else if (line.size() <= MOST_LINE_BYTES) {
+                    line.write(next);
+                }
+            }
+            receive(line);
+            acquire(MOST_CALLS, EXIT_LIMIT);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void acquire(int permits, Duration limit) throws IOException, InterruptedException {
+        if (!calls.tryAcquire(permits, limit.toSeconds(), TimeUnit.SECONDS)) {
+            throw new IOException("some requests were not answered within " + limit.toSeconds() + " s");
+        }
+    }
+
+    private void receive(ByteArrayOutputStream line) throws IOException, InterruptedException {
+        Optional<McpSchema.JSONRPCMessage> message = parse(line);
+        if (message.isPresent()) {
+            acquire(1, CALL_LIMIT);
+            session().handle(message.get()).doFinally(end -> calls.release()).subscribe();
+        }
+    }
+
+    private Optional<McpSchema.JSONRPCMessage> parse(ByteArrayOutputStream line) {
+        String text = line.toString(StandardCharsets.UTF_8);
+        if (line.size() > MOST_LINE_BYTES) {
+            reject("the message is longer than " + MOST_LINE_BYTES + " bytes");
+        } else if (!text.isBlank()) {
+            try {
+                return Optional.of(McpSchema.deserializeJsonRpcMessage(mapper, text));
+            } catch (IOException | RuntimeException e) {
+                reject("the line is not a JSON-RPC message");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void reject(String reason) {
+        ObjectNode response =
+                JsonApi.object().put("jsonrpc", McpSchema.JSONRPC_VERSION).putNull("id");
+        response.putObject("error")
+                .put("code", McpSchema.ErrorCodes.PARSE_ERROR)
+                .put("message", reason);
+        write(response.toString());
+    }
+
+    private synchronized void write(String message) {
+        out.print(message + "\n");
+        out.flush();
+    }
+
+    private McpServerSession session() {
+        return Objects.requireNonNull(session);
+    }
+
+    @Override
+    public void setSessionFactory(McpServerSession.Factory factory) {
+        session = factory.create(new Output());
+    }
+
+    @Override
+    public Mono<Void> notifyClients(String method, Object parameters) {
+        return session().sendNotification(method, parameters);
+    }
+
+    @Override
+    public Mono<Void> closeGracefully() {
+        return session().closeGracefully();
+    }
+
+    private final class Output implements McpServerTransport {
+
+        @Override
+        public Mono<Void> sendMessage(McpSchema.JSONRPCMessage message) {
+            return Mono.fromCallable(() -> mapper.writeValueAsString(message))
+                    .doOnNext(StdioTransport.this::write)
+                    .then();
+        }
+
+        @Override
+        public <T> T unmarshalFrom(Object data, TypeRef<T> type) {
+            return mapper.convertValue(data, type);
+        }
+
+        @Override
+        public Mono<Void> closeGracefully() {
+            return Mono.empty();
+        }
+    }
+}

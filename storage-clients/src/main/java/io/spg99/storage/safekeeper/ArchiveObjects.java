@@ -56,9 +56,19 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
         return new ArchiveListing(layout, listWal(after));
     }
 
+    /** Like {@link #listQuickly}, with the begin markers. It may also miss a marker that is being replaced. */
+    ArchiveListing listAtOnce(String after) throws IOException {
+        return new ArchiveListing(
+                layout, list(List.of(layout.walPrefix(), layout.tailPrefix(), layout.beginPrefix()), after));
+    }
+
     private List<String> listWal(String after) throws IOException {
+        return list(List.of(layout.walPrefix(), layout.tailPrefix()), after);
+    }
+
+    private List<String> list(List<String> prefixes, String after) throws IOException {
         return Parallel.map(
-                        List.of(layout.walPrefix(), layout.tailPrefix()),
+                        prefixes,
                         parallelism,
                         prefix ->
                                 prefix.equals(layout.walPrefix()) ? store.listAfter(prefix, after) : store.list(prefix))

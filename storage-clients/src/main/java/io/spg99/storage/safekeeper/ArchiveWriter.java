@@ -6,9 +6,9 @@ import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ public final class ArchiveWriter {
     private @Nullable Known known;
 
     /** The sizes of the known tails that this writer has stored, by key. */
-    private final Map<String, Long> tailSizes = new HashMap<>();
+    private final Map<String, Long> tailSizes = new ConcurrentHashMap<>();
 
     /**
      * @param compress asked for each segment; tails are always compressed
@@ -115,7 +115,8 @@ public final class ArchiveWriter {
         ArchiveListing listing;
         Lsn start;
         if (before != null && sameGeneration) {
-            listing = objects.list(objects.keyBefore(lineage, before.end()));
+            // What this listing misses is merely stored again.
+            listing = objects.listAtOnce(objects.keyBefore(lineage, before.end()));
             start = Lsn.max(from, before.end());
         } else {
             listing = objects.list();
@@ -127,8 +128,7 @@ public final class ArchiveWriter {
             addSegments(listing, lineage, segmentOf(archived), segmentOf(end), wal);
             archived = listing.endFrom(lineage, end.segmentStart(layout.segmentSize()));
         }
-        Known listed = new Known(generation, archived, removeCoveredTails(listing, archived));
-        return end.isAfter(archived) ? addTail(listed, end, wal) : listed;
+        return replaceTails(listing, generation, archived, end, wal);
     }
 
     /** Keeps only the last history file. It has all that the earlier ones had. */
@@ -162,8 +162,9 @@ public final class ArchiveWriter {
         });
     }
 
-    /** Returns the tails that remain in the segment of {@code archived}, before which all segments are stored. */
-    private List<ArchivedWal> removeCoveredTails(ArchiveListing listing, Lsn archived) throws IOException {
+    /** Deletes the covered tails while it stores the WAL after {@code archived}, before which all segments are stored. */
+    private Known replaceTails(ArchiveListing listing, int generation, Lsn archived, Lsn end, WalSupplier wal)
+            throws IOException {
         List<ArchivedWal> kept = new ArrayList<>();
         List<String> covered = new ArrayList<>();
         for (ArchivedWal tail : listing.tails()) {
@@ -173,9 +174,18 @@ public final class ArchiveWriter {
                 kept.add(tail);
             }
         }
-        delete(covered);
-        tailSizes.keySet().retainAll(kept.stream().map(ArchivedWal::key).toList());
-        return kept;
+        Known listed = new Known(generation, archived, kept);
+        Parallel.Task<Known> deletion = () -> {
+            delete(covered);
+            return listed;
+        };
+        Parallel.Task<Known> addition = () -> end.isAfter(archived) ? addTail(listed, end, wal) : listed;
+        Known after = Parallel.map(List.of(deletion, addition), objects.parallelism(), Parallel.Task::call)
+                .getLast();
+        tailSizes
+                .keySet()
+                .retainAll(after.tails().stream().map(ArchivedWal::key).toList());
+        return after;
     }
 
     /**

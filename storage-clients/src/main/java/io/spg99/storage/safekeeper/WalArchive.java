@@ -83,10 +83,7 @@ public final class WalArchive {
         for (int attempt = 1; ; attempt++) {
             ArchiveListing listing = listWithLineage();
             try {
-                WalHistory history =
-                        listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
-                Lsn end = listing.endFrom(history, Lsn.max(Lsn.max(base.end(), from), listing.deletedBefore()));
-                return new End(history.upTo(end), end);
+                return end(listing, base, from);
             } catch (FileNotFoundException e) {
                 // The history file of a newer generation has replaced it since the listing.
                 if (attempt == ArchiveReader.ATTEMPTS) {
@@ -94,6 +91,29 @@ public final class WalArchive {
                 }
             }
         }
+    }
+
+    /**
+     * Like {@link #end(TimelineBase)}, for a caller that needs no WAL after {@code wanted}. The result may lie anywhere
+     * from there to the real end. It usually takes two round trips instead of four.
+     */
+    public End endAtLeast(TimelineBase base, Lsn wanted) throws IOException {
+        ArchiveListing listing = objects.listAtOnce(layout.walPrefix());
+        try {
+            End found = end(listing, base, base.end());
+            if (!found.end().isBefore(wanted) && found.end().isAfter(listing.deletedBefore())) {
+                return found;
+            }
+        } catch (FileNotFoundException e) {
+            LOG.debug("a history file was replaced during a listing: timeline={}", layout.timeline(), e);
+        }
+        return end(base);
+    }
+
+    private End end(ArchiveListing listing, TimelineBase base, Lsn from) throws IOException {
+        WalHistory history = listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
+        Lsn end = listing.endFrom(history, Lsn.max(Lsn.max(base.end(), from), listing.deletedBefore()));
+        return new End(history.upTo(end), end);
     }
 
     /** Returns the end of the stored WAL that follows a position without a gap, for a caller that has no base. */

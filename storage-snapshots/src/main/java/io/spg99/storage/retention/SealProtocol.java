@@ -96,7 +96,7 @@ public final class SealProtocol {
 
     /** @throws SealRefusedException if no repetition can succeed */
     public Sealed run(Replay replay) throws IOException {
-        Future<WalArchive.End> archived = start(() -> archive.end(source));
+        Future<WalArchive.End> archived = start(this::archiveEnd);
         Future<List<String>> names = start(sourceSnapshots::names);
         Optional<Origin> origin = Origin.read(objects, child);
         try {
@@ -116,6 +116,13 @@ public final class SealProtocol {
             throw explained(e);
         }
         return origin.get().sealed();
+    }
+
+    private WalArchive.End archiveEnd() throws IOException {
+        SealRequest.Cut cut = request.cut();
+        return cut.lsn().isPresent()
+                ? archive.endAtLeast(source, Lsn.max(cut.archived(), cut.lsn().get()))
+                : archive.end(source);
     }
 
     private WalArchive.End upToCut(WalArchive.End firstGap, List<String> names) throws IOException {

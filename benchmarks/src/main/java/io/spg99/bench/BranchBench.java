@@ -39,6 +39,7 @@ final class BranchBench extends Benchmark {
     private enum Row {
         SLEEPING,
         BUSY,
+        TWENTY,
         RESTORE,
         STORAGE
     }
@@ -66,7 +67,7 @@ final class BranchBench extends Benchmark {
             names = "--rows",
             split = ",",
             paramLabel = "ROW",
-            description = "What to measure: sleeping, busy, restore, storage (default: all).")
+            description = "What to measure: sleeping, busy, twenty, restore, storage (default: all).")
     private Set<Row> rows = EnumSet.allOf(Row.class);
 
     @Option(
@@ -243,6 +244,14 @@ final class BranchBench extends Benchmark {
             }
         }
         Contest large = contests.getLast();
+        for (boolean busy : rows.contains(Row.TWENTY) ? List.of(false, true) : List.<Boolean>of()) {
+            System.out.printf(
+                    "twenty branches of one moment at once, %s parent of %d MB%n",
+                    busy ? "busy" : "sleeping", large.megabytes());
+            for (Map.Entry<Store, PlatformParent> parent : large.onPlatforms().entrySet()) {
+                work.twenty(parent.getKey().label(), parent.getValue(), busy);
+            }
+        }
         if (rows.contains(Row.RESTORE)) {
             System.out.printf("restore of %d MB under %d clients%n", large.megabytes(), clients);
             for (Map.Entry<Store, PlatformParent> parent : large.onPlatforms().entrySet()) {

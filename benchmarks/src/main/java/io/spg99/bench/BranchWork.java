@@ -4,7 +4,7 @@ import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
-import java.sql.SQLException;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 
 /**
  * The measurements of {@link BranchBench}. Each prints its lines as soon as it has them.
@@ -32,12 +33,11 @@ record BranchWork(int rounds, int clients, Duration lead) {
     private static final int BRANCHES_AT_ONCE = 2;
 
     /** Compares the time from the request to the first row of a copy. */
-    void firstRow(Map<String, Parent> parents, boolean busy) throws IOException, SQLException, InterruptedException {
+    void firstRow(Map<String, Parent> parents, boolean busy) throws Exception {
         Map<String, Samples> times = new LinkedHashMap<>();
         for (int round = 0; round < rounds; round++) {
             for (Map.Entry<String, Parent> parent : parents.entrySet()) {
-                Duration taken =
-                        busy ? underLoad(parent.getValue()) : parent.getValue().copyToFirstRow();
+                Duration taken = measure(parent.getValue(), busy, parent.getValue()::copyToFirstRow);
                 times.computeIfAbsent(parent.getKey(), name -> new Samples()).add(taken);
             }
         }
@@ -47,11 +47,47 @@ record BranchWork(int rounds, int clients, Duration lead) {
                 name, samples.medianMillis(), samples.percentileMillis(100), samples.medianMillis() / stock));
     }
 
-    private Duration underLoad(Parent parent) throws IOException, SQLException, InterruptedException {
-        Duration taken;
+    /** Compares twenty branches of one moment with a single one. */
+    void twenty(String name, PlatformParent parent, boolean busy) throws Exception {
+        List<PlatformParent.Batch> single = new ArrayList<>();
+        List<PlatformParent.Batch> twenty = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            single.add(measure(parent, busy, () -> parent.branchTogether(1)));
+            twenty.add(measure(parent, busy, () -> parent.branchTogether(20)));
+        }
+        System.out.printf(
+                "  %-14s created: %s; with a row from each: %s%n",
+                name,
+                compare(single, twenty, PlatformParent.Batch::created),
+                compare(single, twenty, PlatformParent.Batch::read));
+    }
+
+    private static <T> String compare(List<T> single, List<T> twenty, Function<T, Duration> time) {
+        Samples one = new Samples();
+        Samples all = new Samples();
+        single.stream().map(time).forEach(one::add);
+        twenty.stream().map(time).forEach(all::add);
+        return "one %.0f ms, twenty %.0f ms, ratio %.2f"
+                .formatted(one.medianMillis(), all.medianMillis(), all.medianMillis() / one.medianMillis());
+    }
+
+    private <T> T measure(Parent parent, boolean busy, Callable<T> copy) throws Exception {
+        if (busy) {
+            return underLoad(parent, copy);
+        }
+        // A wake makes a new moment. Otherwise this round would copy the seal of an earlier one.
+        try (Connection connection = parent.connect()) {
+            parent.readRow(connection);
+        }
+        parent.rest();
+        return copy.call();
+    }
+
+    private <T> T underLoad(Parent parent, Callable<T> copy) throws Exception {
+        T taken;
         try (TpcbClients load = TpcbClients.start(parent, clients)) {
             Thread.sleep(lead);
-            taken = parent.copyToFirstRow();
+            taken = copy.call();
             if (load.mostErrors() > 0) {
                 throw new IllegalStateException("a client of the parent had errors: count=" + load.mostErrors());
             }

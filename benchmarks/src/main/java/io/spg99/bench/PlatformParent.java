@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
@@ -10,7 +11,9 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -79,9 +82,14 @@ final class PlatformParent implements Parent {
 
     /** Returns the API's answer, when the branch exists. */
     JsonNode branch() {
+        return branch("now");
+    }
+
+    private JsonNode branch(String at) {
         String branch = name + "_" + branches.incrementAndGet();
-        JsonNode made = accepted(
-                api.post(list, "{\"name\": \"%s\", \"from\": {\"database\": \"%s\"}}".formatted(branch, name)));
+        JsonNode made = accepted(api.post(
+                list,
+                "{\"name\": \"%s\", \"from\": {\"database\": \"%s\", \"at\": \"%s\"}}".formatted(branch, name, at)));
         if (isCreating(made)) {
             JsonNode later = api.awaitDatabase(
                     tenant, branch, LIMIT, database -> !isCreating(database) || database.hasNonNull("last_error"));
@@ -97,19 +105,43 @@ final class PlatformParent implements Parent {
     }
 
     @Override
-    public Duration copyToFirstRow() throws SQLException {
+    public Duration copyToFirstRow() throws IOException {
         long begin = System.nanoTime();
         JsonNode made = branch();
+        Duration taken = readFirstRow(made, begin);
+        delete(made);
+        return taken;
+    }
+
+    /** The times from the requests until all branches exist, and until each has returned a row. */
+    record Batch(Duration created, Duration read) {}
+
+    /** Asks for branches of one moment at once, then connects to all at once, and deletes them. */
+    Batch branchTogether(int count) throws IOException {
+        List<String> moments = Collections.nCopies(count, Instant.now().toString());
+        long begin = System.nanoTime();
+        List<JsonNode> made = Parallel.map(moments, count, this::branch);
+        Duration created = Duration.ofNanos(System.nanoTime() - begin);
+        List<Duration> read = Parallel.map(made, count, branch -> readFirstRow(branch, begin));
+        made.forEach(this::delete);
+        return new Batch(created, Collections.max(read));
+    }
+
+    private Duration readFirstRow(JsonNode made, long begin) throws IOException {
         String branch = made.path("name").asText();
         String[] login = URI.create(made.path("dsn").asText()).getUserInfo().split(":", 2);
-        Duration taken;
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(branch), login[0], login[1])) {
             readRow(connection);
-            taken = Duration.ofNanos(System.nanoTime() - begin);
+            return Duration.ofNanos(System.nanoTime() - begin);
+        } catch (SQLException e) {
+            throw new IOException("cannot read the branch " + branch, e);
         }
+    }
+
+    private void delete(JsonNode made) {
+        String branch = made.path("name").asText();
         accepted(api.delete(list + "/" + branch + "?force=true"));
         api.awaitDatabase(tenant, branch, LIMIT, database -> !database.has("state"));
-        return taken;
     }
 
     String timeline() {

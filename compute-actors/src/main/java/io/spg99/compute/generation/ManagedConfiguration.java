@@ -60,7 +60,7 @@ final class ManagedConfiguration {
                       FROM pg_database WHERE datname = ?) AS database_holds,
                    EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed,
                    (SELECT rolname FROM pg_database JOIN pg_authid r ON r.oid = datdba
-                     WHERE datname = ? AND NOT rolsuper) AS owner
+                     WHERE datname IN (?, ?) AND NOT rolsuper) AS owner
             """.formatted(
                     Stream.concat(Stream.of(MONITOR), TO_GIVE.stream())
                             .map(role -> "'" + role + "'::regrole")
@@ -95,7 +95,10 @@ final class ManagedConfiguration {
      */
     static void apply(GenerationSpec spec, Path socket) throws SQLException {
         try (Connection connection = AgentSession.open(socket)) {
-            apply(connection, spec);
+            // A database that has just got its name may have its parent's settings, which only a second pass finds.
+            if (apply(connection, spec)) {
+                apply(connection, spec);
+            }
             if (DatabaseCtype.isOld(connection, spec)) {
                 DatabaseCtype.renew(spec, socket);
             }
@@ -153,6 +156,7 @@ final class ManagedConfiguration {
             query.setString(3, databaseName);
             query.setString(4, BaseImages.USER_DATABASE);
             query.setString(5, databaseName);
+            query.setString(6, BaseImages.USER_DATABASE);
             try (ResultSet row = query.executeQuery()) {
                 row.next();
                 List<String> changes = new ArrayList<>();

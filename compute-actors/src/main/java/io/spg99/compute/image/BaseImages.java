@@ -61,7 +61,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     public static final String SUPERUSER = AgentSession.SUPERUSER;
 
     /** The name of the user's database before its first start. */
-    public static final String USER_DATABASE = "spg99_user";
+    public static final String USER_DATABASE = AgentSession.UNNAMED_DATABASE;
 
     /** The superuser's own database. No user's database can have this name. */
     public static final String AGENT_DATABASE = AgentSession.DATABASE;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -236,6 +237,31 @@ class HistoryIT {
     }
 
     @Test
+    void givenBranchesThatShareAReplay_whenTheyWake_thenEachHasItsNameAndOnlyItsOwnWrites(Platform platform)
+            throws Exception {
+        TestDatabase parent = platform.createDatabase();
+        parent.execute("CREATE TABLE entry (client int, number int)", "INSERT INTO entry VALUES (1, 1)");
+        Instant moment = Instant.now();
+        parent.execute("INSERT INTO entry VALUES (2, 2)");
+
+        List<TestDatabase> branches = Parallel.map(List.of(0, 1, 2), 3, i -> parent.branch("shared_" + i, moment));
+
+        for (int i = 0; i < branches.size(); i++) {
+            TestDatabase branch = branches.get(i);
+            branch.execute("INSERT INTO entry VALUES (3, right(current_database(), 1)::int)");
+            assertEquals(Set.of("1/1", "3/" + i), entries(branch));
+            delete(platform, branch);
+        }
+    }
+
+    private static void delete(Platform platform, TestDatabase database) {
+        platform.dev().api().delete(database.path() + "?force=true");
+        Awaitility.await("deletion")
+                .atMost(Limits.HANG)
+                .until(() -> platform.dev().api().get(database.path()).status() == 404);
+    }
+
+    @Test
     void givenASafekeeperIsDown_whenADatabaseIsBranchedAndRestored_thenBothWorkAndOutliveTheParent(Platform platform)
             throws Exception {
         TestDatabase parent = platform.createDatabase();
@@ -251,12 +277,8 @@ class HistoryIT {
         assertEquals(Set.of("1/1"), entries(parent));
         platform.safekeeper("sk1").thaw();
         TestDatabase grandchild = branch.branch("grandchild", "now");
-        for (TestDatabase deleted : List.of(parent, branch)) {
-            platform.dev().api().delete(deleted.path() + "?force=true");
-            Awaitility.await("deletion")
-                    .atMost(Limits.HANG)
-                    .until(() -> platform.dev().api().get(deleted.path()).status() == 404);
-        }
+        delete(platform, parent);
+        delete(platform, branch);
         assertEquals(Set.of("1/1", "2/2"), entries(grandchild));
     }
 }

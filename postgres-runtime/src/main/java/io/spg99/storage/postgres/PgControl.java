@@ -194,6 +194,11 @@ public final class PgControl {
      * @param nonce what the server derives SCRAM challenges for unknown users from; 32 random bytes, secret
      */
     public void writeAs(Path pgdata, long systemIdentifier, byte[] nonce) throws IOException {
+        Files.write(file(pgdata), contentAs(systemIdentifier, nonce), StandardOpenOption.WRITE);
+    }
+
+    /** Returns the bytes that {@link #writeAs} writes. */
+    public byte[] contentAs(long systemIdentifier, byte[] nonce) {
         if (nonce.length != NONCE_LENGTH) {
             throw new IllegalArgumentException(
                     "nonce of a wrong length: expected=" + NONCE_LENGTH + " actual=" + nonce.length);
@@ -203,7 +208,7 @@ public final class PgControl {
         changed.putLong(SYSTEM_IDENTIFIER, systemIdentifier);
         changed.put(NONCE, nonce);
         changed.putInt(CRC, crc(changed));
-        Files.write(file(pgdata), content, StandardOpenOption.WRITE);
+        return content;
     }
 
     public static Path file(Path pgdata) {

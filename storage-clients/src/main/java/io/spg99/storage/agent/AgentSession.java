@@ -22,6 +22,9 @@ public final class AgentSession {
     /** The superuser's own database. No user's database can have this name. */
     public static final String DATABASE = "spg99-agent";
 
+    /** The name of the tenant's database in the base image and after a shared seal, until its first writer runs. */
+    public static final String UNNAMED_DATABASE = "spg99_user";
+
     public static final String APPLICATION = "spg99-agent";
 
     /** Event triggers would run the owner's functions with a superuser's rights; libraries may be missing; the rest ends or hinders sessions. */

@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  *
  * @param cut          the end of its last record
  * @param latestCommit the time of its latest commit after the snapshot
+ * @param isFinal      a commit after the requested time follows, so more WAL would not move the cut
  */
-record CutWal(Lsn cut, Optional<Instant> latestCommit) {
+record CutWal(Lsn cut, Optional<Instant> latestCommit, boolean isFinal) {
 
     /** Ends the reading of the archive. */
     private static final class CutFound extends IOException {
@@ -67,7 +68,7 @@ record CutWal(Lsn cut, Optional<Instant> latestCommit) {
         }
         new PgWalDirectory(directory, source.systemIdentifier(), segmentSize, history, start.walStart(), cut)
                 .writeHead(from);
-        return new CutWal(cut, finder.latestCommit());
+        return new CutWal(cut, finder.latestCommit(), finder.laterCommit().isPresent());
     }
 
     /** Returns the time of the latest commit before the cut, if it is known. */

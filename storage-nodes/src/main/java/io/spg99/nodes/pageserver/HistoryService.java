@@ -46,6 +46,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     /** Uploads mostly wait for the bucket. This many keep a thousand busy databases within seconds of their commits. */
     private static final int ARCHIVERS = 32;
 
+    /** {@link SharedReplays} lets only a few of them run PostgreSQL. The others mostly wait for the bucket. */
+    private static final int SEALERS = 32;
+
     private static final int READERS = 8;
     private static final int COLLECTORS = 2;
     private static final int INSPECTORS = 2;
@@ -54,8 +57,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private final HistoryWork work;
     private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
-    private final ThreadPoolExecutor sealers =
-            threads("seal", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
+    private final ThreadPoolExecutor sealers = threads("seal", SEALERS);
     private final PreparationQueues preparations = new PreparationQueues();
     private final ThreadPoolExecutor readers = threads("history", READERS);
     private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);

@@ -25,9 +25,11 @@ import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotBuilder;
+import io.spg99.storage.snapshot.SnapshotCopy;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * Replays the source to the cut, and turns the result into a timeline that looks newly created: it has a system
  * identifier of its own, and its WAL begins on TLI 1 with one shutdown checkpoint. Blocks.
  */
-final class SealReplay implements SealProtocol.Replay {
+final class SealReplay {
 
     private static final Logger LOG = LoggerFactory.getLogger(SealReplay.class);
 
@@ -55,6 +58,22 @@ final class SealReplay implements SealProtocol.Replay {
 
     /** The blocks of each shared catalog that are fetched ahead. */
     private static final int CATALOG_BLOCKS = 16;
+
+    /**
+     * What a replay has made.
+     *
+     * @param limit the end of the WAL that it could read
+     */
+    record Result(
+            Origin origin, PgControl control, SealStatements.Kept kept, String databaseName, CutWal wal, Lsn limit) {
+
+        /** Whether the same request would find the same cut in this WAL. */
+        boolean isRightFor(WalArchive.End other) {
+            return other.end().equals(limit) || (wal.isFinal() && !other.end().isBefore(wal.cut()));
+        }
+    }
+
+    private record Promoted(String databaseName, SealStatements.Kept kept) {}
 
     private final Replayer replayer;
     private final ObjectStore objects;
@@ -88,8 +107,12 @@ final class SealReplay implements SealProtocol.Replay {
         this.preparer = preparer;
     }
 
-    @Override
-    public Origin run(Optional<Manifest> start, WalArchive.End wal) throws IOException {
+    /**
+     * Does what {@link SealProtocol.Replay#run} describes.
+     *
+     * @param name of the database; asked once, when the WAL has been replayed
+     */
+    Result run(Optional<Manifest> start, WalArchive.End wal, Supplier<String> name) throws IOException {
         times.ended("choose");
         Path image = replayer.images().files(request.image());
         String newImage = newImage();
@@ -108,8 +131,8 @@ final class SealReplay implements SealProtocol.Replay {
             fetchSharedCatalogs(replay, before);
             times.ended("files");
             CutWal found = Blocking.await(fetching);
-            SealStatements.Kept kept =
-                    promote(replay, replay.takeWal(fetched, wal.history(), found.cut()), preparation);
+            Promoted promoted = promote(replay, name, replay.takeWal(fetched, wal.history(), found.cut()), preparation);
+            SealStatements.Kept kept = promoted.kept();
             Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();
             TimelineBase base = renew(replay.pgdata(), image);
@@ -122,12 +145,32 @@ final class SealReplay implements SealProtocol.Replay {
                     found.lastCommitAt(Blocking.await(summary)),
                     kept.preparedTransactions(),
                     store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + Blocking.await(loginBytes));
-            return new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
+            Origin origin = new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
+            return new Result(origin, PgControl.read(replay.pgdata()), kept, promoted.databaseName(), found, wal.end());
         } finally {
             preparation.ifPresent(PreparationRun::release);
             FileTree.delete(fetched);
             times.ended("clean");
         }
+    }
+
+    /** Makes the new timeline from the result of another one's replay. Only the identity in the control file differs. */
+    Origin copy(Result other, SnapshotCopy files) throws IOException {
+        times.ended("choose");
+        long storedBefore = store.addedBytes();
+        TimelineBase base = newBase(other.control());
+        byte[] control = other.control().contentAs(base.systemIdentifier(), newNonce());
+        Path scratch = replayer.directories().scratch(request.timeline());
+        Parallel.Both<Manifest, Long> stored = Parallel.both(
+                () -> files.to(store, target(other.control(), base), "global/pg_control", control, scratch),
+                () -> storeLogins(other.kept()));
+        Manifest first = stored.first().withSystemIdentifier(base.systemIdentifier());
+        times.ended("copy");
+        Sealed same = other.origin().sealed();
+        long bytes = store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + stored.second();
+        Sealed sealed =
+                new Sealed(same.image(), base, same.cut(), same.lastCommitAt(), same.preparedTransactions(), bytes);
+        return new Origin(sealed, other.origin().source(), request.owner(), clock.instant(), first);
     }
 
     /** A move replays on the new build too, because WAL depends on neither ICU nor the extensions that tenants have. */
@@ -179,7 +222,8 @@ final class SealReplay implements SealProtocol.Replay {
     }
 
     /** The server has shut down cleanly when this returns. */
-    private SealStatements.Kept promote(Replay replay, PgWalDirectory wal, Optional<PreparationRun> preparation)
+    private Promoted promote(
+            Replay replay, Supplier<String> name, PgWalDirectory wal, Optional<PreparationRun> preparation)
             throws IOException {
         times.ended("wal");
         Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
@@ -191,8 +235,9 @@ final class SealReplay implements SealProtocol.Replay {
                 BuildChange.run(server.socket(), request.build().get(), deadline);
                 times.ended("indexes");
             }
-            SealStatements.Kept kept = new SealStatements(server.socket(), deadline)
-                    .run(request.owner().name(), request.contents());
+            String databaseName = name.get();
+            SealStatements.Kept kept =
+                    new SealStatements(server.socket(), deadline).run(databaseName, request.contents());
             times.ended("sql");
             if (preparation.isPresent()) {
                 server.prepare(preparation.get());
@@ -203,7 +248,7 @@ final class SealReplay implements SealProtocol.Replay {
             }
             server.shutDown();
             times.ended("shutdown");
-            return kept;
+            return new Promoted(databaseName, kept);
         } finally {
             FileTree.delete(sockets);
         }
@@ -216,25 +261,39 @@ final class SealReplay implements SealProtocol.Replay {
         Lsn start = Lsn.max(last.shutdownEnd(), request.notBefore())
                 .plus(segmentSize - 1L)
                 .segmentStart(segmentSize);
-        long systemIdentifier = RANDOM.nextLong(1, Long.MAX_VALUE);
-        byte[] nonce = new byte[PgControl.NONCE_LENGTH];
-        RANDOM.nextBytes(nonce);
         PgControl control = last.beginningAt(start, PgControl.read(image));
-        control.writeAs(pgdata, systemIdentifier, nonce);
-        return new TimelineBase(
-                request.timeline(), systemIdentifier, segmentSize, start, control.firstWal(systemIdentifier));
+        TimelineBase base = newBase(control);
+        control.writeAs(pgdata, base.systemIdentifier(), newNonce());
+        return base;
     }
 
-    /** It does not compact, because the first row waits for it, and a copy would store what the source has already. */
+    private TimelineBase newBase(PgControl control) {
+        long systemIdentifier = RANDOM.nextLong(1, Long.MAX_VALUE);
+        Lsn start = control.checkpoint().segmentStart(control.segmentSize());
+        return new TimelineBase(
+                request.timeline(), systemIdentifier, control.segmentSize(), start, control.firstWal(systemIdentifier));
+    }
+
+    private static byte[] newNonce() {
+        byte[] nonce = new byte[PgControl.NONCE_LENGTH];
+        RANDOM.nextBytes(nonce);
+        return nonce;
+    }
+
     private Manifest storeChanges(Replay replay, TimelineBase base) throws IOException {
-        SnapshotBuilder.Target target = new SnapshotBuilder.Target(
+        return replay.storeChanges(store, target(PgControl.read(replay.pgdata()), base))
+                .withSystemIdentifier(base.systemIdentifier());
+    }
+
+    /** A seal does not compact, because the first row waits for it, and it would store what the source has already. */
+    private SnapshotBuilder.Target target(PgControl control, TimelineBase base) {
+        return new SnapshotBuilder.Target(
                 TimelineBase.CREATION,
-                PgControl.read(replay.pgdata()).redo(),
+                control.redo(),
                 base.end(),
                 clock,
                 RANDOM.nextLong(),
                 ManifestFormat.UNCHANGED,
                 false);
-        return replay.storeChanges(store, target).withSystemIdentifier(base.systemIdentifier());
     }
 }

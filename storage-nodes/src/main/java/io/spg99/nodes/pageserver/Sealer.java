@@ -36,6 +36,7 @@ public final class Sealer {
     private final Collector collector;
     private final Clock clock;
     private final Preparer preparer;
+    private final SharedReplays replays;
     private final IndexCache indexes = new IndexCache();
     private final SecureRandom random = new SecureRandom();
 
@@ -45,6 +46,7 @@ public final class Sealer {
     private Sealer(Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer) {
         this.replayer = replayer;
         this.objects = objects;
+        this.replays = new SharedReplays(objects);
         // Nobody asks for a seal while a node that knows nothing of histories is in the cluster.
         this.collector = new Collector(objects, replayer.settings().retention(), clock, () -> true);
         this.clock = clock;
@@ -97,7 +99,9 @@ public final class Sealer {
         PhaseTimes times = new PhaseTimes();
         try (SealThreads beside = new SealThreads()) {
             Sealed sealed = new SealProtocol(objects, collector, archive, beside, random, request)
-                    .run(new SealReplay(replayer, objects, store, archive, clock, request, times, preparer));
+                    .run(replays.of(
+                            request,
+                            new SealReplay(replayer, objects, store, archive, clock, request, times, preparer)));
             times.ended("publish");
             LOG.info(
                     "timeline={} sealed in {}: source={} cut={} start={} storedBytes={}",

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -19,13 +20,16 @@ import io.spg99.storage.history.SealRequest.Contents;
 import io.spg99.storage.history.SealRequest.Cut;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -34,14 +38,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -241,6 +250,71 @@ class SealerTest {
             assertEquals("1,2,3,200", ask(connection, ROWS));
         }
         restored.kill();
+    }
+
+    @Test
+    void givenTwentyBranchesOfOneTime_whenSealedAtOnce_thenTheyShareAReplayAndDoNotNeedEachOther() throws Exception {
+        AtomicInteger replays = new AtomicInteger();
+        Sealer shared = timelines.sealer(timelines.binaries, new ForwardingObjectStore(timelines.objects) {
+            @Override
+            public List<String> listAfter(String prefix, String after) throws IOException {
+                // Only a replay lists the WAL from a position on.
+                if (prefix.endsWith("/wal/") && !after.equals(prefix)) {
+                    replays.incrementAndGet();
+                }
+                return super.listAfter(prefix, after);
+            }
+        });
+        Optional<Instant> time = Optional.of(beforeSnapshot.time());
+        List<SealRequest> requests = IntStream.range(0, 20)
+                .mapToObj(i -> archived.plus(-i))
+                .map(limit -> branch(parent.base, new Cut(limit, Optional.of(limit), time)))
+                .toList();
+
+        List<Sealed> all = Parallel.map(requests, requests.size(), shared::seal);
+        Sealed copy = shared.seal(branch(parent.base, at(beforeSnapshot.time())));
+
+        // The first request keeps its result to itself if it gets far before the second one arrives.
+        assertTrue(Set.of(1, 2).contains(replays.get()), "replays: " + replays);
+        assertEquals(
+                20,
+                all.stream()
+                        .map(made -> made.base().systemIdentifier())
+                        .distinct()
+                        .count());
+        assertEquals(
+                List.of(copy.cut()), all.stream().map(Sealed::cut).distinct().toList());
+        Collector collector = new Collector(timelines.objects, Duration.ZERO, Clock.systemUTC(), () -> true);
+        for (SealRequest request : requests) {
+            collector.delete(request.timeline());
+        }
+        Timeline branch = timelines.timeline(copy.base(), AgentSession.UNNAMED_DATABASE, TimelineBase.CREATION);
+        branch.start();
+        try (Connection connection = branch.connect()) {
+            assertHolds(beforeSnapshot, connection);
+            assertEquals("f", ask(connection, PASSWORD));
+            branch.publish(worker, connection);
+        }
+        branch.kill();
+    }
+
+    @Test
+    void givenALargeSharedResult_whenItsBranchIsDeletedOrMoreWalCounts_thenTheNextSealReplays() throws Exception {
+        Optional<Instant> time = Optional.of(inSecondGeneration.time());
+        Cut early = new Cut(beforeSnapshot.lsn(), Optional.of(beforeSnapshot.lsn()), time);
+        Sealed first = sealer.seal(branch(parent.base, early));
+        Sealed shared = sealer.seal(branch(parent.base, early));
+        assertTrue(shared.storedBytes() > 1_200_000, "it is too large to stay in memory");
+        assertEquals(first.cut(), sealer.seal(branch(parent.base, early)).cut());
+
+        new Collector(timelines.objects, Duration.ZERO, Clock.systemUTC(), () -> true)
+                .delete(shared.base().timeline());
+
+        assertEquals(first.cut(), sealer.seal(branch(parent.base, early)).cut());
+        Lsn later = snapshot.end().plus(-8);
+        assertTrue(sealer.seal(branch(parent.base, new Cut(later, Optional.of(later), time)))
+                .cut()
+                .isAfter(first.cut()));
     }
 
     @Test

@@ -418,6 +418,43 @@ class RunTablesTest {
     }
 
     @Test
+    void givenASnapshotWithOwnAndForeignObjects_whenCopied_thenTheCopyNeedsOnlyTheForeignOnes() throws Exception {
+        SnapshotStore first = new SnapshotStore(objects, new TimelineId("e".repeat(32)));
+        SnapshotStore second = new SnapshotStore(objects, new TimelineId("f".repeat(32)));
+        String replaced = "base/5/102";
+        newest = fragmented().sharedWith(first.timeline());
+        update(FIRST, 150);
+        resize(replaced, 1);
+        Manifest original = build(first, ManifestFormat.UNCHANGED);
+        SnapshotBuilder.Target target = new SnapshotBuilder.Target(2, Lsn.ZERO, Lsn.ZERO, Clock.systemUTC(), 1);
+        byte[] block = ByteBuffer.allocate(Blocks.SIZE).putLong(77).array();
+        Path scratch = root.resolve("scratch");
+        SnapshotCopy intact = new SnapshotCopy(objects, original);
+
+        for (StoredObject object : first.objectsOf(original).stream()
+                .filter(own -> first.owns(own.key()))
+                .toList()) {
+            byte[] content = objects.read(object.key(), 0, (int) object.bytes());
+            byte[] damaged = content.clone();
+            damaged[random.nextInt(LayerFormat.HEADER, damaged.length)] ^= 1;
+            objects.delete(object.key());
+            objects.putIfAbsent(object.key(), damaged);
+            SnapshotCopy broken = new SnapshotCopy(objects, original);
+            assertThrows(CorruptSnapshotException.class, () -> broken.to(second, target, replaced, block, scratch));
+            objects.delete(object.key());
+            objects.putIfAbsent(object.key(), content);
+        }
+        for (String key : objects.list(first.layers())) {
+            objects.delete(key);
+        }
+        Manifest copy = intact.to(second, target, replaced, block, scratch);
+
+        model.put(replaced, new long[] {77});
+        assertEquals(Optional.empty(), tableOf(copy, FIRST).object().owner());
+        assertHolds(ManifestCodec.decode("copy", ManifestCodec.encode(copy)), model);
+    }
+
+    @Test
     void givenASharedSnapshot_whenTheChildChangesIt_thenItCopiesOnlySparseLayersUnlessVersionOneIsRequired()
             throws Exception {
         Manifest parent = fragmented();

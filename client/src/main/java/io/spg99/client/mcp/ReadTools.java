@@ -167,9 +167,7 @@ record ReadTools(JsonApi api, Scripts scripts) {
     private ObjectNode history(JsonNode arguments) {
         String path = Database.in(arguments).path();
         return api.get(path + "/history", withLimit(arguments))
-                .set(
-                        "restore_points",
-                        api.get(path + "/restore-points?limit=100").path("items"));
+                .set("restore_points", api.get(path + "/restore-points").path("items"));
     }
 
     private ObjectNode slowQueries(JsonNode arguments) {

@@ -16,7 +16,7 @@ public final class ReadOnlyMode {
 
     private ReadOnlyMode() {}
 
-    /** The mode lasts as long as the server connection, so the session needs one of its own. */
+    /** The mode lasts as long as the server connection, and an older Gateway does not know that it must not pool it. */
     public static SqlLogin requestIn(SqlLogin login) {
         return login.with(PARAMETER, "on").with("spg99.pool_mode", "session");
     }

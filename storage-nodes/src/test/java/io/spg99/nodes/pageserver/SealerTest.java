@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.image.SnapshotFiles;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
-import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -288,7 +287,7 @@ class SealerTest {
         for (SealRequest request : requests) {
             collector.delete(request.timeline());
         }
-        Timeline branch = timelines.timeline(copy.base(), AgentSession.UNNAMED_DATABASE, TimelineBase.CREATION);
+        Timeline branch = timelines.timeline(copy.base(), "copy", TimelineBase.CREATION);
         branch.start();
         try (Connection connection = branch.connect()) {
             assertHolds(beforeSnapshot, connection);

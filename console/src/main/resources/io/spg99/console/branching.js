@@ -6,6 +6,7 @@ import { addressOf, patch, pathOf, post, remove, settled } from './api.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
+import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
 import { t } from './words.js';
 
@@ -21,17 +22,18 @@ let lastPreview;
 /**
  * @param {Database} parent
  * @param {Moment} moment
- * @param {{name: string, life: string, keepPasswords: boolean}} branch an empty life never ends
+ * @param {{name: string, life: string, keepPasswords: boolean, preparation?: object}} branch an empty life never ends
  * @returns {Promise<Database & {dsn: string}>} as soon as it can be used
  */
-async function create(parent, { at }, { name, life, keepPasswords }) {
+async function create(parent, { at }, { name, life, keepPasswords, preparation }) {
   const made = await post(`/v2/tenants/${encodeURIComponent(parent.tenant)}/dbs`, {
     name,
-    from: { database: parent.name, at, keep_passwords: keepPasswords },
+    from: { database: parent.name, at, keep_passwords: keepPasswords, ...preparation },
     expires_at: life || null,
   });
-  const branch = await settled(made, ({ state }) => state !== 'creating');
-  if (['error', 'deleting'].includes(branch.state)) {
+  // A branch whose creation fails is deleted, and the 404 for it then has the reason.
+  const branch = await settled(made, ({ state }) => !['creating', 'deleting'].includes(state));
+  if (branch.state === 'error') {
     throw new Refusal(t('branch_failed', { why: branch.last_error ?? '' }));
   }
   return { ...branch, dsn: made.dsn };
@@ -56,10 +58,10 @@ export function askToBranch(parent, moment = NOW) {
           ${LIVES.map((life) => html`<option value=${life}>${t(`r_${life}`)}</option>`)}
         </select></label
       >
-      ${keepPasswordsView()}`,
+      ${keepPasswordsView()} ${preparationView()}`,
     work: async (form) => {
       const [name, life] = ['name', 'life'].map((field) => String(form.get(field)));
-      showBranch(await create(parent, moment, { name, life, keepPasswords: form.has('keep_passwords') }));
+      showBranch(await create(parent, moment, { name, life, keepPasswords: form.has('keep_passwords'), preparation: preparationOf(form) }));
     },
   });
 }

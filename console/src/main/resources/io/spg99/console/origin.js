@@ -5,6 +5,7 @@ import { ApiError, addressOf, get, pathOf } from './api.js';
 import { askToDiscard, chosenPoint, deletePreview, keepPreview } from './branching.js';
 import { momentView } from './history-texts.js';
 import { isPreview } from './lineage.js';
+import { preparedTagsView } from './preparing.js';
 import { askToReset, askToRestore } from './restoring.js';
 import { may } from './rights.js';
 import { attempt, branchTagsView, Refusal, update } from './ui.js';
@@ -53,7 +54,7 @@ export class Origin {
     const preview = isPreview(branch);
     return html`<section class="card origin ${preview ? 'preview' : ''}" aria-label=${t(preview ? 'preview' : 'branch')}>
       <div>
-        <p>${t(preview ? 'origin_preview' : 'origin_branch')} ${parent} ${branchTagsView(branch)}</p>
+        <p>${t(preview ? 'origin_preview' : 'origin_branch')} ${parent} ${branchTagsView(branch)} ${preparedTagsView(branch)}</p>
         ${point ? html`<p>${momentView(point)}</p>` : nothing} ${preview ? html`<p class="hint">${t('preview_is_copy', branch)}</p>` : nothing}
       </div>
       <div class="chips">${preview ? this.previewActions(branch, this.isParentDeleted ? '#/databases' : parentAddress) : this.branchActions(branch)}</div>

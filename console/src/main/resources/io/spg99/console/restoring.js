@@ -5,6 +5,7 @@ import { ApiError, get, pathOf, post, settled } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
 import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
+import { preparationOf, scriptView } from './preparing.js';
 import { ask, Refusal, say, why } from './ui.js';
 import { t } from './words.js';
 
@@ -32,8 +33,8 @@ export function askToReset(branch, then) {
   askToReplace(branch, {
     word: 'reset',
     view: html`<p>${t('reset_hint', branch)}</p>`,
-    fields: keepPasswordsView(),
-    body: (form) => ({ from: { keep_passwords: form.has('keep_passwords') } }),
+    fields: html`${keepPasswordsView()} ${branch.prepared ? scriptView(t('prepare_again')) : nothing}`,
+    body: (form) => ({ from: { keep_passwords: form.has('keep_passwords'), ...preparationOf(form) } }),
     then,
   });
 }

@@ -47,6 +47,7 @@
  * @property {number | null} history_bytes the part of storage_bytes that only the history needs
  * @property {number | null} live_bytes
  * @property {BroughtBack | null} brought_back
+ * @property {{schema_only: boolean, prepare_sha256: string | null, required_prepare_sha256: string | null} | null} prepared
  * @property {boolean} restoring
  * @property {UnfinishedImport | null} [import]
  * @property {string | null} [postgres_build]

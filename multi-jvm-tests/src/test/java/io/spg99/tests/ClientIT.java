@@ -417,6 +417,20 @@ class ClientIT {
         assertFalse(outcome.toString().contains("postgres://"), "a DSN is in the log");
     }
 
+    @Test
+    void theGuideToMaskedBranchesWorks() throws Exception {
+        assumeTrue(isInstalled("psql"), "psql is not installed");
+
+        Outcome outcome =
+                pipe("set -eu\n" + String.join("", recipes(HISTORY_GUIDE.resolveSibling("masked-branches.md"))));
+
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        assertTrue(
+                outcome.out().contains("patient1@example.com") && outcome.out().contains("(0 rows)"),
+                outcome.toString());
+        assertFalse(outcome.out().contains("private@"), outcome.toString());
+    }
+
     private static List<String> recipes(Path page) throws IOException {
         return Pattern.compile("(?s)```sh\n(.*?)```")
                 .matcher(Files.readString(page))

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.PreparedView;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -127,6 +128,27 @@ class BranchesTest {
                 listed.path("read_dsn").asText());
         Answer branch = expect(201, branch("b", "{'database':'app'}"));
         assertEquals(List.of("0", "false"), List.of(branch.text("replicas"), branch.text("logical_replication")));
+    }
+
+    @Test
+    void aScriptIsCheckedAndNeverShownAndARepeatedPutMustAskForTheSame() {
+        String from = "{'database':'app','prepare':'%s'}";
+        assertRefused(400, "no SQL statement", branch("masked", from.formatted("\\uFEFF -- nothing\\r\\n;")));
+        assertRefused(400, "zero byte", branch("masked", from.formatted("S\\u0000")));
+        assertRefused(400, "48 KiB", branch("masked", from.formatted("x".repeat(PrepareField.MAX_BYTES + 1))));
+
+        Answer made = expect(201, branch("masked", from.formatted("CALL mask()")));
+        expect(201, branch("plain", "{'database':'app'}"));
+
+        assertEquals(
+                PreparedView.sha256("CALL mask()"),
+                made.json().at("/prepared/prepare_sha256").asText());
+        assertFalse(made.body().contains("CALL mask"));
+        String put = "{'from':" + from + "}";
+        expect(200, send("PUT", dbs + "/masked", put.formatted("CALL mask()")));
+        assertRefused(409, "not prepared in this way", send("PUT", dbs + "/masked", put.formatted("CALL other()")));
+        assertRefused(409, "not prepared in this way", send("PUT", dbs + "/plain", put.formatted("CALL mask()")));
+        expect(409, send("PUT", dbs + "/masked", "{'from':{'database':'app','schema_only':true}}"));
     }
 
     @Test

@@ -27,8 +27,10 @@ import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.pageserver.PageserverCommand;
@@ -174,6 +176,22 @@ class DatabaseHistoryTest {
         HistoryView view = archived(world, END.plus(8));
         assertEquals(confirmedAt, view.archivedAt());
         assertEquals(0, view.archiveLagSeconds());
+    }
+
+    @Test
+    void givenADatabaseWithUnmaskedHistory_whenAResetNamesAScript_thenItIsRefused() {
+        World world = running();
+        Preparation steps = new Preparation(Optional.empty(), false, Optional.of("DELETE FROM card"));
+        Source other = new Source("db2", "other", Samples.SOURCE.base(), END, Optional.empty(), Optional.empty());
+
+        world.database.tell(
+                new Database.Restore(new Copy(other, false).with(Optional.of(steps)), world.replies.getRef()));
+
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .contains("unmasked rows"));
+        assertFalse(wrote(world, DatabaseEvent.RestoreStarted.class));
     }
 
     /** The actor is told to leave, and its writer stops. The quorum has not reported the end of the WAL yet. */

@@ -17,11 +17,13 @@ import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Readers;
+import io.spg99.storage.history.Preparation;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -91,6 +93,13 @@ class GoldenEventsTest {
     @Test
     void theSettingsOfReadersAreRead() throws Exception {
         check(new TunablesChanged(Samples.TUNABLES.with(new Readers(true, 2)), Samples.AT), ".readers");
+    }
+
+    @Test
+    void theStartOfAPreparedResetIsRead() throws Exception {
+        Preparation steps = new Preparation(Optional.of("DELETE FROM card"), true, Optional.of("CALL seed()"));
+        Copy from = new Copy(Samples.SOURCE, false).with(Optional.of(steps));
+        check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), from, Samples.AT), ".prepared");
     }
 
     private static void check(Object value, String variant) throws Exception {

@@ -619,10 +619,14 @@ class ConsolePagesIT {
 
         browser.click(".title button", "Create branch");
         browser.write("dialog input[name=name]", "trial");
+        browser.click("dialog label", "Copy only the schema");
+        browser.write("dialog textarea", "CREATE TABLE seed ()");
         browser.click("dialog button[type=submit]", "Create");
         browser.see("dialog pre", "/trial");
         browser.click("dialog button", "Open the branch");
         browser.see(".origin", "branch of shop");
+        browser.see(".origin", "schema only");
+        browser.see(".origin", "prepared by SQL");
         browser.click("button", "Show password");
         browser.see("button", "Hide password");
         assertFalse(browser.text(".connect pre").contains(dev.password()), "a branch has its own password");

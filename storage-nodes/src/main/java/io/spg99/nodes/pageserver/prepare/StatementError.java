@@ -24,6 +24,9 @@ record StatementError(Map<Character, String> fields) {
     private static final Pattern ABOUT_NAMES =
             Pattern.compile("(?:[a-z ]++\"[^\"]++\")++ (?:does not exist|already exists)");
 
+    /** A literal of the script can be a salt or a password. */
+    private static final Pattern NEAR_LITERAL = Pattern.compile(" at or near [^'$]*+['$].*", Pattern.DOTALL);
+
     private static final Pattern QUOTED = Pattern.compile("\"([^\"]+)\"");
 
     private static final Map<String, String> MEANINGS = Map.of(
@@ -50,7 +53,7 @@ record StatementError(Map<Character, String> fields) {
 
     /** @param sql the statement that has failed */
     SealRefusedException refusal(String failure, String sql) {
-        String message = field('M');
+        String message = NEAR_LITERAL.matcher(field('M')).replaceFirst("");
         String cause = message.length() <= LONGEST_MESSAGE && isFreeOfValues(message, sql)
                 ? message.replaceAll("\\p{Cntrl}+", " ")
                 : MEANINGS.getOrDefault(sqlState(), "PostgreSQL has reported an error")
@@ -67,7 +70,10 @@ record StatementError(Map<Character, String> fields) {
         if (!fields.containsKey('R') || "exec_stmt_raise".startsWith(routine)) {
             return false;
         }
-        return isAboutText(sql) || WITHOUT_VALUES.matcher(sqlState()).matches() || namesOnly(message, sql);
+        // An error of the class 22 would quote the literal that the parser could not convert.
+        return (isAboutText(sql) && !sqlState().startsWith("22"))
+                || WITHOUT_VALUES.matcher(sqlState()).matches()
+                || namesOnly(message, sql);
     }
 
     /** A position means that the parser has refused the statement, or a query that a DO block has as it is written. */

@@ -1,0 +1,261 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.file.ClassPathText;
+import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Masked and schema-only branches of a parent that has a planted value wherever PostgreSQL keeps copies of rows. */
+@Slow
+@ExtendWith(SharedDev.class)
+@ResourceLock(SharedDev.LOCK)
+class MaskedBranchIT {
+
+    private static final String PARENT = "personal";
+
+    /** As an editor on Windows saves it. */
+    private static final String MASK =
+            "\uFEFF" + ClassPathText.read(MaskedBranchIT.class, "mask.sql").replace("\n", "\r\n");
+
+    private static final String QUOTES_A_ROW = "SELECT 1;\nSELECT email::int FROM person";
+
+    private final DevProcess dev;
+    private final PreparedBranches branches;
+    private final Cli cli;
+
+    @TempDir
+    Path directory;
+
+    MaskedBranchIT(DevProcess dev) throws IOException {
+        this.dev = dev;
+        this.branches = new PreparedBranches(dev);
+        this.cli = new Cli(dev);
+    }
+
+    @BeforeAll
+    static void plant(DevProcess dev) throws Exception {
+        PreparedBranches branches = new PreparedBranches(dev);
+        branches.createEmpty(PARENT);
+        branches.execute(PARENT, ClassPathText.read(MaskedBranchIT.class, "planted.sql"));
+        // The searches must be able to find what they look for.
+        try (Connection owner = branches.connect(PARENT)) {
+            List<String> found = PlantedValues.bySql(owner);
+            assertTrue(
+                    found.containsAll(List.of(
+                            "person",
+                            "TOAST",
+                            "digest",
+                            "reports.cities",
+                            "pg_statistic",
+                            "pg_statistic_ext_data",
+                            "pg_attribute",
+                            "pg_largeobject",
+                            "pg_user_mapping",
+                            "statements",
+                            "index of ledger")),
+                    found::toString);
+        }
+        List<String> pages = PlantedValues.inPages(branches, PARENT);
+        assertTrue(pages.containsAll(List.of("passport", "person_email_key", "person_city_idx")), pages::toString);
+    }
+
+    @AfterAll
+    static void deleteDatabases(DevProcess dev) throws IOException {
+        List.of(PARENT, "masked", "masked-child", "masked-ci", "bare", "unwoken", "seeded")
+                .forEach(new Cli(dev)::delete);
+    }
+
+    private void assertMasked(String name) throws SQLException {
+        try (Connection owner = branches.connect(name)) {
+            assertEquals(List.of(), PlantedValues.bySql(owner));
+            assertEquals(
+                    900, FirstColumn.number(owner, "SELECT count(*) FROM digest WHERE emails LIKE '%@example.com'"));
+        }
+    }
+
+    private static void assertNoValue(Object text) {
+        assertFalse(text.toString().contains(PlantedValues.WORD), text::toString);
+    }
+
+    private static void assertHas(String words, Object text) {
+        assertTrue(text.toString().contains(words), text::toString);
+    }
+
+    private String file(String script) throws IOException {
+        return Files.writeString(directory.resolve("script.sql"), script).toString();
+    }
+
+    @Test
+    void givenAMaskedBranch_whenItsOwnerSearchesByEveryRoute_thenThePlantedValueIsNowhere() throws Exception {
+        cli.run("db", "branch", cli.name(PARENT), "masked", "--prepare", file(MASK))
+                .good();
+        JsonNode made = branches.settled("masked");
+        String path = branches.path("masked");
+
+        assertMasked("masked");
+        assertEquals(List.of(), PlantedValues.inPages(branches, "masked"));
+        assertEquals(
+                "{\"Zürich; 🏔\"}",
+                branches.text(
+                        "masked",
+                        "SELECT most_common_vals FROM pg_stats WHERE tablename = 'person' AND attname = 'city'"));
+        try (Connection tester = DriverManager.getConnection(dev.jdbcUrl("masked"), "tester." + dev.user(), "pencil")) {
+            assertEquals(0, FirstColumn.number(tester, "SELECT count(*) FROM pg_db_role_setting"));
+        }
+
+        for (String field : List.of("branched_lsn", "branched_at")) {
+            String before = made.get(field).asText();
+            assertEquals(
+                    400,
+                    dev.api()
+                            .post(path + "/restore", PreparedBranches.json(Map.of("at", before)))
+                            .status());
+            assertEquals(
+                    400,
+                    branches.request("masked-child", Map.of("database", "masked", "at", before))
+                            .status());
+        }
+        JsonNode history = dev.api().get(path + "/history").body();
+        branches.create("masked-child", Map.of("database", "masked", "at", history.get("earliest")));
+        assertMasked("masked-child");
+        branches.replace("masked", Map.of("at", history.get("earliest_lsn")));
+        assertMasked("masked");
+
+        branches.execute("masked", "INSERT INTO ledger VALUES ('own')");
+        Cli.Outcome failed = cli.run("db", "reset", cli.name("masked"), "--yes", "--prepare", file(QUOTES_A_ROW));
+        assertHas("line 2 with SQLSTATE 22P02", failed.err());
+        assertNoValue(failed);
+        assertNoValue(branches.settled("masked"));
+        assertEquals("2", branches.text("masked", "SELECT count(*) FROM ledger"));
+        branches.replace("masked", Map.of("from", Map.of()));
+        assertEquals("1", branches.text("masked", "SELECT count(*) FROM ledger"));
+        assertMasked("masked");
+
+        String exported = export("masked");
+        assertHas("user900@example.com", exported);
+        assertNoValue(exported);
+        for (String route : List.of(path + "/history", path + "/logs", path + "/queries", "/v2/activity?limit=500")) {
+            ApiClient.Answer answer = dev.api().get(route);
+            assertEquals(200, answer.status(), answer::toString);
+            assertNoValue(answer);
+        }
+        String log = Files.readString(dev.data().resolve("logs/spg99.log"));
+        assertHas("SQLSTATE 22P02", log);
+        assertFalse(log.contains(PlantedValues.WORD) || log.contains("'pencil'"), "a row or the script is in the log");
+    }
+
+    /** Returns the dump as SQL. */
+    private String export(String name) throws Exception {
+        branches.execute(name, "GRANT analyst TO CURRENT_USER WITH INHERIT TRUE");
+        SourceServer stock = SourceServer.shared(17);
+        String dump = directory.resolve("masked.dump").toString();
+        cli.run(Map.of("SPG99_POSTGRES_BUILDS", stock.builds()), "db", "export", cli.name(name), dump)
+                .good();
+        return Programs.run(
+                List.of(stock.program("pg_restore").toString(), "--file=-", dump), Map.of(), "", Limits.HANG);
+    }
+
+    @Test
+    void givenARunningScript_whenClientsComeAndItFails_thenNobodyGetsInAndNoBranchIsLeft() throws Exception {
+        Cli.Running command = cli.start(
+                Map.of(),
+                "db",
+                "branch",
+                cli.name(PARENT),
+                "doomed",
+                "--prepare",
+                file(PreparedBranches.PAUSE + QUOTES_A_ROW));
+        branches.awaitPaused("doomed");
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            Future<String> client = threads.submit(() -> branches.text("doomed", "SELECT email FROM person"));
+            assertEquals(
+                    409, branches.request("early", Map.of("database", "doomed")).status());
+            assertEquals(
+                    409, dev.api().get(branches.path("doomed") + "/history").status());
+
+            branches.release("doomed");
+
+            assertThrows(ExecutionException.class, client::get);
+        }
+        Cli.Outcome outcome = command.await();
+        assertEquals(1, outcome.exitCode());
+        assertHas("line 3 with SQLSTATE 22P02", outcome.err());
+        assertNoValue(outcome + branches.failure("doomed"));
+    }
+
+    @Test
+    void givenSchemaOnly_thenTheSchemaIsTheParentsAndOnlyTheScriptsRowsAreThere() throws Exception {
+        cli.run(
+                        "db",
+                        "branch",
+                        cli.name(PARENT),
+                        "bare",
+                        "--schema-only",
+                        "--prepare",
+                        file("INSERT INTO person (email) VALUES ('seed')"))
+                .good();
+
+        try (Connection parent = branches.connect(PARENT);
+                Connection bare = branches.connect("bare")) {
+            List<String> expected = Checksums.schema(parent).stream()
+                    .filter(line -> !line.startsWith("large object"))
+                    .map(line -> line.replace("person_id_seq 1 900", "person_id_seq 1 1"))
+                    .toList();
+            assertEquals(expected, Checksums.schema(bare));
+            assertEquals(List.of(), PlantedValues.bySql(bare));
+            assertEquals(
+                    List.of("1 seed"), FirstColumn.strings(bare, "SELECT id || ' ' || emails FROM person, digest"));
+            assertEquals(0, FirstColumn.number(bare, "SELECT count(*) FROM ledger"));
+            assertEquals("A", FirstColumn.text(bare, "SELECT tgenabled FROM pg_trigger WHERE tgname = 'append_only'"));
+        }
+        assertEquals(List.of(), PlantedValues.inPages(branches, "bare"));
+    }
+
+    @Test
+    void givenAParentThatNeverRan_whenAScriptRuns_thenItHasTheOwnersRightsAndLimitsAndNoConnections() throws Exception {
+        branches.createEmpty("unwoken");
+        String gateway = "host=%s port=%s dbname=%s user=%s password=%s"
+                .formatted(dev.get("gateway_host"), dev.get("gateway_port"), PARENT, dev.user(), dev.password());
+        String script = """
+                CREATE EXTENSION dblink;
+                CREATE FUNCTION outcome(command text) RETURNS text LANGUAGE plpgsql AS $$
+                BEGIN EXECUTE command; RETURN 'done'; EXCEPTION WHEN others THEN RETURN SQLSTATE; END $$;
+                RESET SESSION AUTHORIZATION;
+                CREATE TABLE outcomes AS SELECT concat_ws(' ', current_user, current_setting('temp_file_limit'),
+                    outcome('SET ROLE spg99_agent'), outcome('SET track_counts = off'), outcome('SELECT pg_stat_reset()'),
+                    outcome('CREATE ROLE spg99_maintainer'), outcome($$SELECT repeat('x', 900000000)$$),
+                    outcome($$SELECT dblink_connect('%s')$$));
+                """.formatted(gateway);
+
+        branches.create("seeded", Map.of("database", "unwoken", "prepare", script));
+
+        assertEquals(
+                dev.user() + " 5GB 42501 42501 42501 42501 53200 08001", branches.text("seeded", "TABLE outcomes"));
+        assertEquals("OK", branches.text("seeded", "SELECT dblink_connect('" + gateway + "')"));
+    }
+}

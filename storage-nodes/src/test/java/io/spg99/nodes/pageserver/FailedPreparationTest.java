@@ -1,0 +1,106 @@
+package io.spg99.nodes.pageserver;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.generation.WriterRules;
+import io.spg99.nodes.pageserver.prepare.Preparer;
+import io.spg99.storage.history.Preparation;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A preparation that fails in real PostgreSQL leaves no timeline, and its reason quotes no row. */
+@Slow
+class FailedPreparationTest {
+
+    /** The value is not in the text of the script. */
+    private static final String ROW = "CREATE TABLE t (v text PRIMARY KEY); INSERT INTO t VALUES ('hid' || 'den');\n";
+
+    private static final String ENDLESS =
+            "DO $$ BEGIN LOOP BEGIN RAISE NOTICE '%', repeat('x', 100000); EXCEPTION WHEN query_canceled THEN END; END LOOP; END $$";
+
+    private static TestTimelines timelines;
+    private static Sealer sealer;
+
+    @BeforeAll
+    static void begin() throws Exception {
+        timelines = new TestTimelines();
+        sealer = timelines.sealer(timelines.binaries, timelines.objects);
+    }
+
+    @AfterAll
+    static void end() throws Exception {
+        timelines.close();
+    }
+
+    private static String refusal(String script, Duration limit) throws IOException {
+        TimelineBase source = timelines.images.newBase(TestTimelines.newId());
+        Preparation steps = new Preparation(Optional.empty(), false, Optional.of(script));
+        SealRequest request = new SealRequest(
+                TestTimelines.newId(),
+                timelines.images.key(),
+                source,
+                new SealRequest.Cut(source.end(), Optional.empty(), Optional.empty()),
+                Lsn.ZERO,
+                SealRequest.Contents.BRANCH,
+                new TimelineOwner("id", "tenant", "masked"),
+                Optional.empty(),
+                Optional.of(new SealRequest.Prepare(steps, "tnt_test", "L1")));
+        Sealer preparing = sealer.with(
+                new Preparer(new WriterRules(timelines.binaries, timelines.images, ConfigFactory.load()), limit));
+
+        SealRefusedException refused = assertThrows(SealRefusedException.class, () -> preparing.seal(request));
+
+        assertFalse(timelines.objects.exists(Origin.key(request.timeline())));
+        assertFalse(Files.exists(
+                timelines.root.resolve("seals").resolve(request.timeline().value())));
+        return String.valueOf(refused.getMessage());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            UPDATE t SET w = 1 | line 2 with SQLSTATE 42703: column "w" of relation "t" does not exist
+            DO $$ BEGIN UPDATE t SET v = mask(v); END $$ | function mask(text) does not exist
+            TRUNCATE missing | relation "missing" does not exist
+            INSERT INTO t TABLE t | violates unique constraint "t_pkey"
+            DO $$ BEGIN RAISE 'rows are left'; END $$ | rows are left
+            UPDATE t SET v = md5('hidden | unterminated quoted string
+            SELECT v::regclass FROM t | 42P01
+            DO $$ BEGIN EXECUTE (TABLE t); END $$ | 42601
+            DO $$ BEGIN RAISE unique_violation USING MESSAGE = (TABLE t); END $$ | 23505
+            ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; DELETE FROM t | row-level security
+            BEGIN; DELETE FROM t | add COMMIT
+            BEGIN; DELETE FROM t; PREPARE TRANSACTION 'p' | prepared transaction
+            COPY t FROM STDIN | use INSERT
+            SELECT pg_terminate_backend(pg_backend_pid()) | 57P01
+            CREATE MATERIALIZED VIEW m AS SELECT v::int FROM t OFFSET 0 LIMIT (SELECT count(*) - 1 FROM t); INSERT INTO t VALUES ('z') | VIEW public.m has failed
+            """)
+    void givenAScriptThatFails_thenTheReasonNamesTheCauseAndNoValue(String script, String cause) throws IOException {
+        String reason = refusal(ROW + script, Duration.ofMinutes(5));
+
+        assertTrue(reason.contains(cause), reason);
+        assertFalse(reason.contains("hidden"), reason);
+    }
+
+    @Test
+    void givenAScriptThatIgnoresCancellation_whenTheLimitPasses_thenItIsEnded() throws IOException {
+        assertEquals("the preparation has taken longer than its limit of 1 s", refusal(ENDLESS, Duration.ofSeconds(1)));
+    }
+}

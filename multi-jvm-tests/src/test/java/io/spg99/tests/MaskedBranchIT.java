@@ -169,6 +169,40 @@ class MaskedBranchIT {
         assertFalse(log.contains(PlantedValues.WORD) || log.contains("'pencil'"), "a row or the script is in the log");
     }
 
+    @Test
+    void givenARequiredScript_whenTheScriptOfABranchKeyCopiesWhatItSees_thenThatIsAlreadyCleanedUp() throws Exception {
+        String required = branches.path(PARENT) + "/required-script";
+        assertEquals(
+                200,
+                dev.api()
+                        .call("PUT", required, PreparedBranches.json(Map.of("sql", MASK)))
+                        .status());
+        JsonNode key = dev.api()
+                .post(
+                        "/v2/keys",
+                        PreparedBranches.json(
+                                Map.of("name", "masking", "tenant", dev.get("tenant"), "database", PARENT)))
+                .body();
+        PreparedBranches ci = new PreparedBranches(
+                dev, new ApiClient(dev.get("api_url"), key.get("secret").asText()));
+        String copy = """
+                CREATE TABLE seen AS SELECT s::text FROM pg_stats s UNION ALL SELECT s::text FROM pg_stats_ext s
+                UNION ALL SELECT m::text FROM pg_user_mappings m UNION ALL TABLE digest
+                UNION ALL SELECT attmissingval::text FROM pg_attribute""";
+        try {
+            ci.create("masked-ci", Map.of("database", PARENT, "prepare", copy));
+            assertMasked("masked-ci");
+
+            ci.replace("masked-ci", Map.of("from", Map.of("prepare", copy + "; COMMENT ON TABLE seen IS 'again'")));
+
+            assertMasked("masked-ci");
+            assertEquals("again", branches.text("masked-ci", "SELECT obj_description('seen'::regclass)"));
+        } finally {
+            dev.api().delete("/v2/keys/" + key.get("id").asText());
+            dev.api().delete(required);
+        }
+    }
+
     /** Returns the dump as SQL. */
     private String export(String name) throws Exception {
         branches.execute(name, "GRANT analyst TO CURRENT_USER WITH INHERIT TRUE");

@@ -106,15 +106,16 @@ public final class EventRows {
     }
 
     /** Returns why the last database with this name or id was deleted, if that happened within the last hour. */
-    public CompletionStage<Optional<String>> lastDeletion(String tenantId, String database) {
+    public CompletionStage<Optional<String>> lastDeletion(String tenantId, String database, boolean mayBeName) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement("""
                     SELECT body ->> 'reason' FROM catalog.event
                     WHERE at > now() - interval '1 hour' AND tenant_id = ? AND body ->> 'to' = 'deleting'
-                      AND ? IN (body ->> 'name', body ->> 'database_id')
+                      AND ? IN (CASE WHEN ? THEN body ->> 'name' END, body ->> 'database_id')
                     ORDER BY at DESC LIMIT 1""")) {
                 select.setString(1, tenantId);
                 select.setString(2, database);
+                select.setBoolean(3, mayBeName);
                 try (ResultSet row = select.executeQuery()) {
                     return row.next() ? Optional.ofNullable(row.getString(1)) : Optional.empty();
                 }

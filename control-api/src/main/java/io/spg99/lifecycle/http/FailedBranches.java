@@ -12,7 +12,7 @@ final class FailedBranches {
 
     private FailedBranches() {}
 
-    /** Adds the reason to a 404 for such a branch. */
+    /** Adds the reason to a 404 for such a branch. A branch key must use the id, which it knows only of its own branches. */
     static CompletionStage<HttpResponse> explain(
             Catalog catalog, ApiRequest request, CompletionStage<HttpResponse> answer) {
         return answer.exceptionallyCompose(failure -> {
@@ -21,7 +21,11 @@ final class FailedBranches {
                 return CompletableFuture.failedStage(failure);
             }
             return TenantRoutes.find(catalog, request)
-                    .thenCompose(tenant -> catalog.events().lastDeletion(tenant.id(), request.path("database")))
+                    .thenCompose(tenant -> catalog.events()
+                            .lastDeletion(
+                                    tenant.id(),
+                                    request.path("database"),
+                                    !request.key().isBranchKey()))
                     .thenCompose(reason -> CompletableFuture.failedStage(
                             reason.filter(text -> text.startsWith(DatabaseChange.BRANCH_FAILED))
                                     .map(ApiError::notFound)

@@ -49,6 +49,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     /** {@link SharedReplays} lets only a few of them run PostgreSQL. The others mostly wait for the bucket. */
     private static final int SEALERS = 32;
 
+    private static final int PREPARERS = Math.max(4, Runtime.getRuntime().availableProcessors() / 2);
     private static final int READERS = 8;
     private static final int COLLECTORS = 2;
     private static final int INSPECTORS = 2;
@@ -58,7 +59,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private final HistoryWork work;
     private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
     private final ThreadPoolExecutor sealers = threads("seal", SEALERS);
-    private final PreparationQueues preparations = new PreparationQueues();
+    private final ThreadPoolExecutor preparers = threads("prepare", PREPARERS);
+    private final PreparationQueues preparations = new PreparationQueues(preparers, PREPARERS / 2);
     private final ThreadPoolExecutor readers = threads("history", READERS);
     private final ThreadPoolExecutor collectors = threads("collect", COLLECTORS);
     private final ThreadPoolExecutor sweeper = threads("sweep", 1);
@@ -135,10 +137,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     private CompletableFuture<HistoryAnswer> startSeal(SealRequest request) {
-        String key = key("seal", request.timeline());
-        return request.prepare().isPresent()
-                ? run(key, preparations.of(request.owner().tenant()), preparations.inTurn(() -> seal(request)))
-                : run(key, sealers, () -> seal(request));
+        Executor threads =
+                request.prepare().isPresent() ? preparations.of(request.owner().tenant()) : sealers;
+        return run(key("seal", request.timeline()), threads, () -> seal(request));
     }
 
     private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
@@ -214,8 +215,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
-        preparations.close();
-        List.of(archivers, sealers, readers, collectors, sweeper, inspectors, scrubber)
+        List.of(archivers, sealers, preparers, readers, collectors, sweeper, inspectors, scrubber)
                 .forEach(ThreadPoolExecutor::shutdownNow);
         return this;
     }

@@ -1,48 +1,66 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.storage.thread.FairThreads;
-import java.io.InterruptedIOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ExecutorService;
 
 /**
- * Runs the seals of masked and schema-only branches. A script can take minutes, so no other seal waits here, and one
- * tenant gets at most half of the places. Only the thread of the {@link HistoryService} calls these methods.
+ * Shares the threads for masked and schema-only branches among the tenants. A script can take minutes, so one tenant
+ * gets only some of them.
  */
-final class PreparationQueues implements AutoCloseable {
+final class PreparationQueues {
 
-    private static final int PER_TENANT = Math.max(2, Runtime.getRuntime().availableProcessors() / 4);
+    /** @param waiting the tasks that were not handed to the threads yet */
+    private record Tenant(int started, Deque<Runnable> waiting) {}
 
-    private final FairThreads threads = new FairThreads("prepare", PER_TENANT, PER_TENANT, 0);
-    private final Semaphore places = new Semaphore(2 * PER_TENANT, true);
-    private final Map<String, Executor> queues = new HashMap<>();
+    private final ExecutorService threads;
+    private final int perTenant;
+
+    /** Only the tenants that have work. */
+    private final Map<String, Tenant> tenants = new HashMap<>();
+
+    PreparationQueues(ExecutorService threads, int perTenant) {
+        this.threads = threads;
+        this.perTenant = perTenant;
+    }
 
     Executor of(String tenant) {
-        return queues.computeIfAbsent(tenant, name -> threads.newQueue());
+        return task -> add(tenant, task);
     }
 
-    /** Returns a task that first waits for one of the node's places. */
-    <T> Callable<T> inTurn(Callable<T> seal) {
-        return () -> {
+    private synchronized void add(String name, Runnable task) {
+        Tenant tenant = tenants.getOrDefault(name, new Tenant(0, new ArrayDeque<>()));
+        if (tenant.started() < perTenant) {
+            start(name, task);
+            tenants.put(name, new Tenant(tenant.started() + 1, tenant.waiting()));
+        } else {
+            tenant.waiting().add(task);
+        }
+    }
+
+    private void start(String name, Runnable task) {
+        threads.execute(() -> {
             try {
-                places.acquire();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the Pageserver is stopping");
-            }
-            try {
-                return seal.call();
+                task.run();
             } finally {
-                places.release();
+                onEnded(name);
             }
-        };
+        });
     }
 
-    @Override
-    public void close() {
-        threads.close();
+    /** The tenant's next task goes behind those that other tenants have started meanwhile. */
+    private synchronized void onEnded(String name) {
+        Tenant tenant = Objects.requireNonNull(tenants.get(name));
+        if (!tenant.waiting().isEmpty() && !threads.isShutdown()) {
+            start(name, tenant.waiting().remove());
+        } else if (tenant.started() > 1) {
+            tenants.put(name, new Tenant(tenant.started() - 1, tenant.waiting()));
+        } else {
+            tenants.remove(name);
+        }
     }
 }

@@ -33,6 +33,7 @@
 #pragma weak MyBackendType
 #pragma weak MyProc
 #pragma weak NBuffers
+#pragma weak am_db_walsender
 #pragma weak emit_log_hook
 #pragma weak errcode
 #pragma weak errfinish
@@ -88,13 +89,14 @@ static SubTransactionId refused_subtransaction;
 /*** The rules ***/
 
 /*
- * Only statements fail, never a WAL sender, the checkpointer or recovery. PostgreSQL cannot handle an error in a
- * critical section, or while it holds interrupts, as it does to complete a commit or an abort.
+ * Only statements and consumers fail, never a Safekeeper's WAL sender, the checkpointer or recovery. PostgreSQL cannot
+ * handle an error in a critical section, or while it holds interrupts, as it does to complete a commit or an abort.
  */
 static bool
 can_fail(void)
 {
-    return (MyBackendType == B_BACKEND || MyBackendType == B_BG_WORKER || MyBackendType == B_AUTOVAC_WORKER) &&
+    return (MyBackendType == B_BACKEND || MyBackendType == B_BG_WORKER || MyBackendType == B_AUTOVAC_WORKER ||
+            am_db_walsender) &&
            CritSectionCount == 0 && InterruptHoldoffCount == 0;
 }
 

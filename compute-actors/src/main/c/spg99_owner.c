@@ -16,6 +16,7 @@
  *    restore.c         accepts statements of dumps that need a superuser but give the owner no new rights
  *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
  *    sources.c         limits where subscriptions connect to
+ *    replication.c     lets the owner publish all tables, and refuses slots where logical replication is off
  *    refusals.c        refuses what the platform does not offer, and says what works instead
  */
 #include <stdio.h>
@@ -53,7 +54,7 @@ enable_event_triggers(void *unused)
     event_triggers = true;
 }
 
-static void
+void
 run_for_superuser(void *utility)
 {
     if (event_triggers)
@@ -126,7 +127,7 @@ run_for_user(void *argument)
         change_owner_of_event_trigger(AS(AlterOwnerStmt, statement));
     else if ((statement->type == T_AlterDatabaseSetStmt || statement->type == T_AlterRoleSetStmt) && is_owner())
         alter_defaults(utility);
-    else if (!prepare_for_owner(utility))
+    else if (!publish_for_owner(utility) && !prepare_for_owner(utility))
         proceed(utility);
 }
 
@@ -159,6 +160,8 @@ owner_object_access(ObjectAccessType access, Oid catalog, Oid object, int part, 
         on_role_access(access, object);
     else if (catalog == ProcedureRelationId && (access == OAT_POST_CREATE || access == OAT_POST_ALTER))
         on_function_stored(object);
+    else if (access == OAT_FUNCTION_EXECUTE)
+        check_slot_function(object);
 }
 
 static void
@@ -216,6 +219,7 @@ owner_authentication(Port *port, int status)
             errfinish(__FILE__, __LINE__, __func__);
         }
     }
+    check_replication_login();
     if (strcmp(port->user_name, AGENT) == 0)
         SetConfigOption("event_triggers", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
     session_begins = true;

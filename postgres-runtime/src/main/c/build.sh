@@ -38,6 +38,10 @@ describe() {
             loss="the history of a database lists no notable commits"
             ;;
         spg99_read_only) loss="sessions that need an enforced read-only mode are refused" ;;
+        spg99_slots)
+            options="$options -D_GNU_SOURCE"
+            loss="a database with logical replication does not start"
+            ;;
         spg99_statistics) loss="pg_stat_statements keeps texts of any length" ;;
         spg99_session)
             options="-std=gnu11 -fPIC -shared -fvisibility=hidden"

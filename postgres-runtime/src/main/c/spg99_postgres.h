@@ -42,6 +42,11 @@ typedef struct varlena text;
 
 typedef struct
 {
+    char data[NAMEDATALEN];
+} NameData;
+
+typedef struct
+{
     Datum value;
     bool isnull;
 } NullableDatum;
@@ -64,13 +69,22 @@ typedef struct
     int api_version;
 } Pg_finfo_record;
 
+typedef struct
+{
+    char skipped[8];
+    Oid fn_oid;
+    MORE_FIELDS
+} FmgrInfo;
+
 typedef struct FunctionCallInfoBaseData
 {
-    char skipped[32];
+    FmgrInfo *flinfo;
+    char skipped[24];
     NullableDatum args[];
 } FunctionCallInfoBaseData;
 
 typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
+typedef Datum (*PGFunction)(FunctionCallInfo call);
 
 /* Each library that PostgreSQL loads as a module has this once. PostgreSQL compares the block byte by byte. */
 #define PG_MODULE_MAGIC                                                                                                \
@@ -93,12 +107,14 @@ typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
     PGDLLEXPORT Datum name(FunctionCallInfo call)
 
 extern PGDLLEXPORT void _PG_init(void);
+extern void *load_external_function(const char *file, const char *name, bool must_exist, void **handle);
 extern void load_file(const char *file, bool restricted);
 extern struct varlena *pg_detoast_datum(struct varlena *datum);
 
 /*** utils/elog.h ***/
 
 #define LOG 15
+#define LOG_SERVER_ONLY 16
 #define NOTICE 18
 #define WARNING 19
 #define ERROR 21
@@ -111,6 +127,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
 #define ERRCODE_OUT_OF_MEMORY 8389                  /* 53200 */
+#define ERRCODE_TOO_MANY_CONNECTIONS 12485          /* 53300 */
 #define ERRCODE_PROGRAM_LIMIT_EXCEEDED 261          /* 54000 */
 #define ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE 325 /* 55000 */
 #define ERRCODE_CANT_CHANGE_RUNTIME_PARAM 33685829  /* 55P02 */
@@ -189,12 +206,15 @@ extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
 extern char my_exec_path[];
 extern char pkglib_path[];
+extern volatile int InterruptPending;
 extern volatile int QueryCancelPending;
 extern volatile int ProcDiePending;
 extern Oid GetUserId(void);
 extern Oid GetSessionUserId(void);
 extern Oid GetAuthenticatedUserId(void);
 extern bool superuser(void);
+extern bool has_rolreplication(Oid role);
+extern void ProcessInterrupts(void);
 extern void GetUserIdAndSecContext(Oid *user, int *context);
 extern void SetUserIdAndSecContext(Oid user, int context);
 extern char *GetUserNameFromId(Oid role, bool missing_ok);
@@ -248,6 +268,8 @@ ENUM_TYPE(NodeTag);
 #define T_PrepareStmt 249
 #define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
+#define T_CreatePublicationStmt 258
+#define T_AlterPublicationStmt 259
 #define T_CreateSubscriptionStmt 260
 #define T_AlterSubscriptionStmt 261
 #define T_DropSubscriptionStmt 262
@@ -257,6 +279,11 @@ ENUM_TYPE(NodeTag);
 #define T_NestLoop 352
 #define T_Material 356
 #define T_ModifyTableState 392
+#define T_IdentifySystemCmd 444
+#define T_CreateReplicationSlotCmd 446
+#define T_DropReplicationSlotCmd 447
+#define T_AlterReplicationSlotCmd 448
+#define T_StartReplicationCmd 449
 
 ENUM_TYPE(CmdType);
 #define CMD_UPDATE 2
@@ -810,6 +837,7 @@ typedef void (*ProcessUtility_hook_type)(PlannedStmt *planned, const char *query
 extern ProcessUtility_hook_type ProcessUtility_hook;
 extern CommandTag CreateCommandTag(Node *statement);
 extern const char *GetCommandTagName(CommandTag tag);
+extern void PreventCommandIfReadOnly(const char *command);
 extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, bool read_only_tree,
                                     ProcessUtilityContext context, ParamListInfo parameters,
                                     QueryEnvironment *environment, DestReceiver *destination,
@@ -933,6 +961,7 @@ ENUM_TYPE(GucContext);
 
 ENUM_TYPE(GucSource);
 #define PGC_S_DEFAULT 0
+#define PGC_S_ARGV 4
 #define PGC_S_GLOBAL 5
 #define PGC_S_DATABASE_USER 8
 #define PGC_S_CLIENT 9
@@ -1116,6 +1145,208 @@ typedef struct
 } WalSndCtlData;
 
 extern WalSndCtlData *WalSndCtl;
+extern Node *replication_parse_result;
+
+/*** replication/walsender.h, nodes/replnodes.h ***/
+
+ENUM_TYPE(ReplicationKind);
+#define REPLICATION_KIND_LOGICAL 1
+
+typedef struct
+{
+    NodeTag type;
+    char *slotname;
+    ReplicationKind kind;
+    char *plugin;
+    bool temporary;
+    MORE_FIELDS
+} CreateReplicationSlotCmd;
+
+typedef struct
+{
+    NodeTag type;
+    char *slotname;
+    MORE_FIELDS
+} DropReplicationSlotCmd;
+
+typedef struct
+{
+    NodeTag type;
+    char *slotname;
+    MORE_FIELDS
+} AlterReplicationSlotCmd;
+
+typedef struct
+{
+    NodeTag type;
+    ReplicationKind kind;
+    char *slotname;
+    MORE_FIELDS
+} StartReplicationCmd;
+
+extern bool am_db_walsender;
+extern int max_wal_senders;
+
+/*** access/xlogreader.h, access/xlogutils.h, access/heapam_xlog.h ***/
+
+#define WAL_LEVEL_LOGICAL 2
+#define XLREAD_FAIL -1
+#define RM_HEAP2_ID 9
+#define XLOG_HEAP_OPMASK 0x70
+#define XLOG_HEAP2_REWRITE 0x00
+
+typedef struct XLogReaderState XLogReaderState;
+typedef int (*XLogPageReadCB)(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *buffer);
+
+typedef struct
+{
+    XLogPageReadCB page_read;
+    void (*segment_open)(XLogReaderState *reader, uint64_t segment, uint32_t *timeline);
+    void (*segment_close)(XLogReaderState *reader);
+} XLogReaderRoutine;
+
+struct XLogReaderState
+{
+    XLogReaderRoutine routine;
+    char skipped[24];
+    XLogRecPtr EndRecPtr;
+    MORE_FIELDS
+};
+
+typedef struct
+{
+    char skipped[16];
+    uint8_t xl_info;
+    uint8_t xl_rmid;
+    MORE_FIELDS
+} XLogRecord;
+
+extern int wal_level;
+extern int wal_segment_size;
+
+extern XLogRecPtr GetFlushRecPtr(uint32_t *timeline);
+extern XLogReaderState *XLogReaderAllocate(int segment_size, const char *path, XLogReaderRoutine *routine, void *state);
+extern void XLogBeginRead(XLogReaderState *reader, XLogRecPtr position);
+extern XLogRecord *XLogReadRecord(XLogReaderState *reader, char **problem);
+extern void XLogReaderFree(XLogReaderState *reader);
+extern int read_local_xlog_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *buffer);
+extern void wal_segment_open(XLogReaderState *reader, uint64_t segment, uint32_t *timeline);
+extern void wal_segment_close(XLogReaderState *reader);
+extern void heap_xlog_logical_rewrite(XLogReaderState *reader);
+
+/*** storage/lwlock.h, storage/spin.h, utils/wait_event.h ***/
+
+#define NUM_INDIVIDUAL_LWLOCKS 53
+#define PG_WAIT_LWLOCK 0x01000000
+
+ENUM_TYPE(LWLockMode);
+#define LW_EXCLUSIVE 0
+
+#ifdef __x86_64__
+typedef unsigned char slock_t;
+#else
+typedef int slock_t;
+#endif
+
+typedef struct
+{
+    uint32_t skipped[4];
+} LWLock;
+
+typedef union
+{
+    LWLock lock;
+    char skipped[128];
+} LWLockPadded;
+
+extern LWLockPadded *MainLWLockArray;
+
+extern const char *GetLWLockIdentifier(uint32_t kind, uint16_t number);
+extern bool LWLockAcquire(LWLock *lock, LWLockMode mode);
+extern void LWLockRelease(LWLock *lock);
+extern int s_lock(volatile slock_t *lock, const char *file, int line, const char *function);
+
+/*** replication/slot.h ***/
+
+ENUM_TYPE(ReplicationSlotPersistency);
+#define RS_PERSISTENT 0
+#define RS_EPHEMERAL 1
+
+typedef struct
+{
+    NameData name;
+    Oid database;
+    ReplicationSlotPersistency persistency;
+    TransactionId xmin;
+    TransactionId catalog_xmin;
+    XLogRecPtr restart_lsn;
+    char skipped[8];
+    XLogRecPtr confirmed_flush;
+    XLogRecPtr two_phase_at;
+    bool two_phase;
+    NameData plugin;
+    char synced;
+    bool failover;
+} ReplicationSlotPersistentData;
+
+typedef struct
+{
+    slock_t mutex;
+    bool in_use;
+    pid_t active_pid;
+    char skipped_1[8];
+    TransactionId effective_catalog_xmin;
+    ReplicationSlotPersistentData data;
+    char skipped_2[72];
+} ReplicationSlot;
+
+typedef struct
+{
+    ReplicationSlot replication_slots[1];
+} ReplicationSlotCtlData;
+
+extern ReplicationSlotCtlData *ReplicationSlotCtl;
+extern ReplicationSlot *MyReplicationSlot;
+extern int max_replication_slots;
+
+extern void CheckSlotPermissions(void);
+extern ReplicationSlot *SearchNamedReplicationSlot(const char *name, bool need_lock);
+extern void ReplicationSlotCreate(const char *name, bool logical, ReplicationSlotPersistency persistency,
+                                  bool two_phase, bool failover, bool synced);
+extern void ReplicationSlotPersist(void);
+extern void ReplicationSlotRelease(void);
+extern void ReplicationSlotsComputeRequiredXmin(bool already_locked);
+extern void ReplicationSlotsComputeRequiredLSN(void);
+
+/*** replication/logical.h, replication/output_plugin.h ***/
+
+typedef struct OutputPluginOptions OutputPluginOptions;
+typedef struct ReorderBufferTXN ReorderBufferTXN;
+
+typedef struct
+{
+    char skipped[16];
+    XLogReaderState *reader;
+    MORE_FIELDS
+} LogicalDecodingContext;
+
+typedef void (*LogicalDecodeMessageCB)(LogicalDecodingContext *context, ReorderBufferTXN *transaction,
+                                       XLogRecPtr position, bool transactional, const char *prefix, size_t size,
+                                       const char *content);
+
+typedef struct
+{
+    void (*startup_cb)(LogicalDecodingContext *context, OutputPluginOptions *options, bool creates_slot);
+    char skipped_1[32];
+    LogicalDecodeMessageCB message_cb;
+    char skipped_2[104];
+    LogicalDecodeMessageCB stream_message_cb;
+    char skipped_3[8];
+} OutputPluginCallbacks;
+
+typedef void (*LogicalOutputPluginInit)(OutputPluginCallbacks *callbacks);
+
+extern PGDLLEXPORT void _PG_output_plugin_init(OutputPluginCallbacks *callbacks);
 
 /*** libpq/auth.h, libpq/libpq-be.h, libpq/libpq.h ***/
 
@@ -1180,6 +1411,7 @@ typedef void (*shmem_startup_hook_type)(void);
 
 extern shmem_startup_hook_type shmem_startup_hook;
 extern int NLocBuffer;
+extern void on_proc_exit(void (*callback)(int code, Datum argument), Datum argument);
 extern void *ShmemInitStruct(const char *name, size_t size, bool *found);
 extern void LockRelationOid(Oid relation, LOCKMODE mode);
 extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mode);
@@ -1203,6 +1435,31 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_SETVAL_REGCLASS_INT8_BOOL 1765
 #define F_SET_CONFIG 2078
 #define F_LASTVAL 2559
+#define F_PG_CREATE_PHYSICAL_REPLICATION_SLOT 3779
+#define F_PG_DROP_REPLICATION_SLOT 3780
+#define F_PG_LOGICAL_SLOT_GET_CHANGES 3782
+#define F_PG_LOGICAL_SLOT_GET_BINARY_CHANGES 3783
+#define F_PG_CREATE_LOGICAL_REPLICATION_SLOT 3786
+#define F_PG_REPLICATION_SLOT_ADVANCE 3878
+#define F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME_BOOL 4220
+#define F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME 4221
+#define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME 4222
+#define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL 4223
+#define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME 4224
+
+extern bool TransactionIdPrecedes(TransactionId earlier, TransactionId later);
+
+/*** utils/fmgrtab.h ***/
+
+typedef struct
+{
+    Oid foid;
+    char skipped[12];
+    PGFunction func;
+} FmgrBuiltin;
+
+extern const FmgrBuiltin fmgr_builtins[];
+extern const uint16_t fmgr_builtin_oid_index[];
 
 /*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
 
@@ -1290,6 +1547,7 @@ extern Oid get_object_namespace(const ObjectAddress *object);
 extern void AlterSetting(Oid database, Oid role, VariableSetStmt *statement);
 extern TypeName *makeTypeNameFromNameList(List *names);
 extern char *downcase_identifier(const char *identifier, int length, bool warn, bool truncate);
+extern text *cstring_to_text(const char *value);
 extern char *text_to_cstring(const text *value);
 extern const char *quote_identifier(const char *identifier);
 extern char *quote_qualified_identifier(const char *qualifier, const char *identifier);
@@ -1307,6 +1565,39 @@ extern void AlterTypeOwner_oid(Oid type, Oid owner, bool has_dependency);
 
 #define ForeignServerRelationId 1417
 #define PublicationRelationId 6104
+
+ENUM_TYPE(PublicationObjSpecType);
+#define PUBLICATIONOBJ_TABLE 0
+#define PUBLICATIONOBJ_TABLES_IN_SCHEMA 1
+
+ENUM_TYPE(AlterPublicationAction);
+#define AP_DropObjects 1
+
+typedef struct
+{
+    NodeTag type;
+    PublicationObjSpecType pubobjtype;
+    MORE_FIELDS
+} PublicationObjSpec;
+
+typedef struct
+{
+    NodeTag type;
+    char *pubname;
+    List *options;
+    List *pubobjects;
+    bool for_all_tables;
+} CreatePublicationStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *pubname;
+    List *options;
+    List *pubobjects;
+    bool for_all_tables;
+    AlterPublicationAction action;
+} AlterPublicationStmt;
 
 extern void AlterForeignServerOwner_oid(Oid server, Oid owner);
 extern void AlterPublicationOwner_oid(Oid publication, Oid owner);
@@ -1377,6 +1668,7 @@ extern void ReleaseSysCache(HeapTuple tuple);
 extern void InvalidateSystemCaches(void);
 extern void AcceptInvalidationMessages(void);
 extern void CacheRegisterSyscacheCallback(int cache, SyscacheCallbackFunction callback, Datum argument);
+extern Oid get_publication_oid(const char *name, bool missing_ok);
 extern char *get_func_name(Oid function);
 extern char get_rel_relkind(Oid relation);
 extern char *get_namespace_name(Oid schema);

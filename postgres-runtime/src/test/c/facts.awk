@@ -93,6 +93,9 @@ function at_top_level(text,    name) {
         if (name in not_constant) return
         if (substr(text, RLENGTH + 1) ~ /^ -?[0-9][0-9A-Fa-fx]*$/) fact("value of " name, name)
         else fail("no check for this macro: " name)
+    } else if (text == "#ifdef __x86_64__" || (conditional && text ~ /^#(else|endif)$/)) {
+        conditional = text != "#endif"
+        emit(text)
     } else if (text ~ "^ENUM_TYPE\\(" NAME "\\);$") {
         name = substr(text, 11, length(text) - 12)
         fact("size of " name, "sizeof(" name ")")

@@ -10,6 +10,9 @@
 #define PLATFORM "spg99_"
 #define AGENT "spg99_agent"
 
+#define TURN_ON_LOGICAL                                                                                                \
+    "Turn on the database's setting logical_replication. A running database applies it within seconds."
+
 /* A node as the kind that its tag says it is. */
 #define AS(kind, node) ((kind *) (node))
 
@@ -80,6 +83,9 @@ void with_cleanup(Action action, void *argument, Action cleanup, void *state);
 /* Passes a Utility on to the next hook, or to PostgreSQL. */
 void proceed(void *utility);
 
+/* The same, without event triggers. */
+void run_for_superuser(void *utility);
+
 /*** refusals.c ***/
 
 void refuse(const char *what, const char *hint);
@@ -117,6 +123,17 @@ void postpone_launcher(void);
 void before_subscription_statement(const Node *statement);
 void on_subscription_transaction(XactEvent event);
 void on_subscription_log(ErrorData *error);
+
+/*** replication.c ***/
+
+/* Whether the server runs with logical replication. */
+bool is_logical(void);
+
+void check_replication_login(void);
+void check_slot_function(Oid function);
+
+/* Runs a statement that publishes all tables or schemas. Returns false if it is not one, or not the owner's. */
+bool publish_for_owner(Utility *utility);
 
 /*** sources.c ***/
 

@@ -13,7 +13,9 @@
 
 #define EXTENSIONS "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted shows what can be created."
 #define FILES "The server's files are not available. Send data through the client: \\copy, \\lo_import or \\lo_export."
-#define NO_REPLICATION "A database can subscribe, but cannot be subscribed to. Use pg_dump, COPY or postgres_fdw."
+#define NO_REPLICATION                                                                                                 \
+    "With the database's setting logical_replication on, the owner has the attribute REPLICATION and can grant it."
+#define PUBLISH_ALL "The database's owner can do this with the setting logical_replication on. "
 #define ONE_TABLESPACE                                                                                                 \
     "Storage grows by itself, and there is one kind of it. Leave the tablespace out, or dump and restore with "       \
     "--no-tablespaces."
@@ -43,11 +45,14 @@ static const struct
     {"only superuser can define a leakproof function", "Leave out LEAKPROOF."},
     {"must be superuser to create a cast WITHOUT FUNCTION", "Create the cast WITH INOUT or WITH FUNCTION."},
     {"must be superuser to create a base type", "Use a domain, or a composite, enum or range type."},
-    {"must be superuser to create FOR ", "Name the tables with FOR TABLE, or restore with --no-publications."},
-    {"must be superuser to add or set schemas", "Name the tables with ADD TABLE, or restore with --no-publications."},
+    {"must be superuser to create FOR ",
+     PUBLISH_ALL "Otherwise name the tables with FOR TABLE, or restore with --no-publications."},
+    {"must be superuser to add or set schemas",
+     PUBLISH_ALL "Otherwise name the tables with ADD TABLE, or restore with --no-publications."},
     {"permission denied to create subscription", "Create it as the database's owner."},
     {"password_required=false is superuser-only", "Put the password into the connection string."},
     {"permission denied to use replication slots", NO_REPLICATION},
+    {"permission denied to start WAL sender", NO_REPLICATION},
     {"permission denied to set parameter \"session_replication_role\"",
      "The database's owner can set it, and can GRANT SET ON PARAMETER session_replication_role to other roles."},
     {"permission denied to set parameter \"spg99.",
@@ -194,9 +199,9 @@ check_attributes(const List *options)
     if (asks_for(options, "superuser"))
         refuse("make a superuser",
                "Leave out SUPERUSER, and grant the role pg_read_all_data, pg_write_all_data or pg_monitor.");
-    if (asks_for(options, "isreplication"))
+    if (asks_for(options, "isreplication") && !is_logical())
         refuse("make a role for replication",
-               "Leave out REPLICATION. The platform copies the WAL itself, and pg_dump or COPY take data elsewhere.");
+               TURN_ON_LOGICAL " pg_dump and COPY need no such role.");
     if (asks_for(options, "createdb"))
         refuse("make a role that creates databases",
                "Leave out CREATEDB. Databases are created through the API: " CREATE_DATABASE ".");

@@ -15,6 +15,9 @@ denies_privileged_attribute(const DefElem *option)
 {
     static const char *const attributes[] = {"superuser", "createdb", "isreplication", "bypassrls"};
 
+    /* A role that has this attribute can take it away, too. */
+    if (strcmp(option->defname, "isreplication") == 0 && has_rolreplication(GetUserId()))
+        return false;
     for (size_t i = 0; i < LENGTH(attributes); i++)
         if (strcmp(option->defname, attributes[i]) == 0)
             return !AS(Boolean, option->arg)->boolval;

@@ -1,0 +1,146 @@
+/*
+ * Checks the SQL functions that change slots.
+ *
+ * No hook sees the arguments of a built-in function, and PostgreSQL finds such a function without reading pg_proc. So
+ * the postmaster replaces their entries in the table of built-in functions. That covers every way to call them.
+ */
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "slots.h"
+
+typedef Datum (*Wrapper)(FunctionCallInfo call, PGFunction original);
+
+static const char *
+name_at(FunctionCallInfo call, int index)
+{
+    return (const char *) call->args[index].value;
+}
+
+static Datum
+physical(FunctionCallInfo call, PGFunction original)
+{
+    (void) call;
+    (void) original;
+    refuse_physical();
+    return 0;
+}
+
+/* The plugin has the checks. The agent stores the new position later, as it does for a consumer that streams. */
+static Datum
+consume(FunctionCallInfo call, PGFunction original)
+{
+    return original(call);
+}
+
+static Datum
+change(FunctionCallInfo call, PGFunction original)
+{
+    Datum result;
+
+    check_slot_name(name_at(call, 0));
+    result = original(call);
+    await_stored();
+    return result;
+}
+
+static Datum
+create(FunctionCallInfo call, PGFunction original)
+{
+    check_plugin(name_at(call, 1));
+    return change(call, original);
+}
+
+/*
+ * Advancing reads WAL without a plugin, and may pass the quorum position. The commit that stores the slot comes later
+ * in the WAL, so the quorum has the new position when the function returns.
+ */
+static Datum
+change_with_wal(FunctionCallInfo call, PGFunction original)
+{
+    const ReplicationSlot *slot;
+
+    check_slot_name(name_at(call, 0));
+    slot = SearchNamedReplicationSlot(name_at(call, 0), true);
+    for (int round = 0; slot != NULL && !has_wal_from(slot->data.restart_lsn); round++)
+        pause_round(round);
+    return change(call, original);
+}
+
+/* The agent needs the source's snapshot file to store the copy. That file comes with the older WAL. */
+static Datum
+copy(FunctionCallInfo call, PGFunction original)
+{
+    check_slot_name(name_at(call, 1));
+    return change_with_wal(call, original);
+}
+
+static Datum
+copy_with_plugin(FunctionCallInfo call, PGFunction original)
+{
+    check_plugin(name_at(call, 3));
+    return copy(call, original);
+}
+
+static struct
+{
+    Oid oid;
+    Wrapper wrapper;
+    PGFunction original;
+} functions[] = {{F_PG_CREATE_PHYSICAL_REPLICATION_SLOT, physical, NULL},
+                 {F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME, physical, NULL},
+                 {F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME_BOOL, physical, NULL},
+                 {F_PG_CREATE_LOGICAL_REPLICATION_SLOT, create, NULL},
+                 {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME, copy, NULL},
+                 {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL, copy, NULL},
+                 {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME, copy_with_plugin, NULL},
+                 {F_PG_REPLICATION_SLOT_ADVANCE, change_with_wal, NULL},
+                 {F_PG_DROP_REPLICATION_SLOT, change, NULL},
+                 {F_PG_LOGICAL_SLOT_GET_CHANGES, consume, NULL},
+                 {F_PG_LOGICAL_SLOT_GET_BINARY_CHANGES, consume, NULL}};
+
+#define FUNCTIONS (sizeof(functions) / sizeof(functions[0]))
+
+static Datum
+call_checked(FunctionCallInfo call)
+{
+    for (size_t i = 0; i < FUNCTIONS; i++)
+    {
+        if (functions[i].oid != call->flinfo->fn_oid)
+            continue;
+        if (GetAuthenticatedUserId() == BOOTSTRAP_SUPERUSERID)
+            return functions[i].original(call); /* The agent would wait for itself. */
+        CheckSlotPermissions();
+        /* PostgreSQL allows it, but a session that was promised to be read-only must not lose a consumer's changes. */
+        PreventCommandIfReadOnly(psprintf("%s()", get_func_name(functions[i].oid)));
+        return functions[i].wrapper(call, functions[i].original);
+    }
+    fail("a slot function was called under another name");
+    return 0;
+}
+
+static void
+protect_page_of(const void *address, int protection)
+{
+    uintptr_t size = (uintptr_t) sysconf(_SC_PAGESIZE);
+
+    if (mprotect((void *) ((uintptr_t) address & -size), size, protection) != 0)
+        fail("cannot change the table of built-in functions");
+}
+
+void
+check_functions(void)
+{
+    for (size_t i = 0; i < FUNCTIONS; i++)
+    {
+        /* The pointer is volatile, because a compiler may drop a write to an object that it knows to be constant. */
+        FmgrBuiltin *volatile entry = (FmgrBuiltin *) &fmgr_builtins[fmgr_builtin_oid_index[functions[i].oid]];
+
+        if (entry->foid != functions[i].oid)
+            fail("the table of built-in functions is not that of PostgreSQL 17");
+        functions[i].original = entry->func;
+        protect_page_of(&entry->func, PROT_READ | PROT_WRITE);
+        entry->func = call_checked;
+        protect_page_of(&entry->func, PROT_READ);
+    }
+}

@@ -70,6 +70,9 @@ function changeView(event, named) {
     const state = event.to === 'creating' && causeOf(event.reason) === 'restore' ? 'restoring' : (event.to ?? '');
     return html`${name}${recordedStateView(state)} ${reasonView(event)}`;
   }
+  if (event.kind === 'slot') {
+    return html`${name}${reasonView(event)}`;
+  }
   const phase = event.to === 'STEADY' ? t('profile') : t(`p_${event.to}`);
   return html`${name}${phase} ${reasonView(event)}`;
 }

@@ -149,6 +149,7 @@ class ArchitectureTest {
             "children",
             "usage",
             "timeline",
+            "slot",
             "scaling",
             "replica",
             "status",

@@ -7,16 +7,23 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
+import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * Brings WAL from the Safekeepers, and from the archive what they have removed: what a generation starts from, and what a
  * running writer adds.
  */
 record SafekeeperWal(TlsIdentity identity, ObjectStore objects) implements WalProvider {
+
+    @Override
+    public Optional<WalHold> slotHold(GenerationSpec spec) {
+        return Optional.of(new WalHold(objects, spec.base()));
+    }
 
     @Override
     public void fetch(GenerationSpec spec, Recovery recovery, Lsn start, Path pgWal) throws IOException {

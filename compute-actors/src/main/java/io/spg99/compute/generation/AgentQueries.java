@@ -1,12 +1,14 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.slot.SlotSetup;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.compute.statement.StatementWatch;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.snapshot.WalHold;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,9 +59,22 @@ final class AgentQueries {
         this.countsStatements = countsStatements;
     }
 
-    /** Applies the managed configuration. */
-    void configure(GenerationSpec spec, WriterAddress writer) throws IOException, SQLException {
-        ManagedConfiguration.apply(spec, socket(writer));
+    /** Applies the managed configuration, and restores or removes the logical slots. */
+    void configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold) throws IOException, SQLException {
+        try (Connection connection = AgentSession.open(socket(writer))) {
+            // A database that has just got its name may have its parent's settings, which only a second pass finds.
+            if (ManagedConfiguration.apply(connection, spec)) {
+                ManagedConfiguration.apply(connection, spec);
+            }
+            if (spec.configured() != spec.wantedVersion() && DatabaseCtype.isOld(connection, spec)) {
+                DatabaseCtype.renew(spec, socket(writer));
+            }
+            if (spec.logical()) {
+                SlotSetup.restore(connection, spec.databaseName(), spec.roleName());
+            } else {
+                SlotSetup.remove(connection, spec.roleName(), hold);
+            }
+        }
     }
 
     /** Continues the WAL in the next segment. */

@@ -11,6 +11,7 @@ import static io.spg99.compute.generation.GenerationState.WAITING;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.Shutdown.Cause;
+import io.spg99.compute.slot.SlotLimits;
 import io.spg99.storage.postgres.LogNames;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -54,8 +55,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
  * own state: {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
- * {@link StatementMonitor}, {@link LoginSync}, {@link DeferredTasks} and {@link Maintenance} while it serves;
- * {@link Shutdown} at its end.
+ * {@link StatementMonitor}, {@link LoginSync}, {@link SlotSync}, {@link DeferredTasks} and {@link Maintenance} while it
+ * serves; {@link Shutdown} at its end.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
@@ -79,6 +80,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final ServerMonitor monitor;
     private final StatementMonitor statements;
     private final LoginSync logins;
+    private final SlotSync slots;
     private final DeferredTasks deferredTasks;
     private final Maintenance maintenance;
     private final Standby standby;
@@ -135,10 +137,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.monitor = new ServerMonitor(shared, server);
         this.statements = new StatementMonitor(shared, server);
         this.logins = new LoginSync(shared, server);
+        this.slots = new SlotSync(shared, server);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
         this.maintenance = new Maintenance(shared, server);
         this.standby = new Standby(shared);
-        this.shutdown = new Shutdown(shared, server, standby, statements);
+        this.shutdown = new Shutdown(shared, server, standby, statements, slots);
         this.startup = new Startup(shared, server);
 
         // The Gateway's clock may be ahead of this node's.
@@ -182,6 +185,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case InternalCommand.ServerReady ready -> onServerReady(ready.pid());
             case InternalCommand.ServerExited exited -> onServerExited(exited);
             case InternalCommand.LoginsChanged changed -> logins.sync();
+            case InternalCommand.SlotRequested requested -> slots.onRequest(requested.request());
             case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
             case InternalCommand.LastStatements last -> statements.report(last.executed());
             case InternalCommand.SettleProgressed progressed -> onSettleProgressed();
@@ -203,6 +207,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
             case SYNC_LOGINS -> logins.onTimer();
+            case STORE_SLOTS -> slots.store();
             case REPORT_MAINTENANCE -> maintenance.report();
             case MAINTENANCE_LIMIT -> maintenance.interrupt();
             case STOP_AFTER_HANDOVER -> server.stopImmediately();
@@ -235,6 +240,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case CONFIGURE -> onConfigured(took);
             case PROBE -> {}
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
+            case STORE_SLOTS -> slots.onStored();
+            case FETCH_OLDER_WAL -> slots.onWalFetched();
             case MAINTAIN -> maintenance.onEndedWhileIdle();
             case SETTLE -> onSettled();
             case MAINTAIN_AT_STOP -> shutdown.stopServerCleanly();
@@ -252,6 +259,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
+            case STORE_SLOTS, FETCH_OLDER_WAL -> slots.onFailed(step, reason);
             case PREPARE_HANDOVER -> shutdown.onPrepareHandOverFailed(reason);
             case MAINTAIN, MAINTAIN_AT_STOP -> onMaintenanceFailed(step, reason);
             case SETTLE -> shutdown.onSettleFailed(reason);
@@ -381,6 +389,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         timers.cancel(DEADLINE);
         monitor.start();
         statements.start();
+        if (spec.logical()) {
+            slots.start(
+                    startup.recovery(),
+                    SlotLimits.of(getContext().getSystem().settings().config()));
+        }
         if (spec.prepareOnly()) {
             logins.syncLater();
         } else {
@@ -390,11 +403,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         ActorRef<GenerationCommand> self = getContext().getSelf();
         ServerLogs.Listener listener = new ServerLogs.Listener(
                 () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
-                () -> self.tell(InternalCommand.LogAvailable.INSTANCE));
+                () -> self.tell(InternalCommand.LogAvailable.INSTANCE),
+                request -> self.tell(new InternalCommand.SlotRequested(request)));
         node.logs().listen(spec, listener);
         node.files().markServing(spec);
         monitor.forwardLog();
-        owner.tell(new GenerationEvent.Configured(spec.generation(), ManagedConfiguration.VERSION, startup.phases()));
+        owner.tell(new GenerationEvent.Configured(spec.generation(), spec.wantedVersion(), startup.phases()));
     }
 
     /** The owner asks for statistics only when a client has used the server. */

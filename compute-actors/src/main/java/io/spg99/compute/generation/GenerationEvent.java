@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.agent.RoleLogin;
@@ -78,6 +79,9 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param evicted blocks that its cache has given back since it started
      */
     record Load(int generation, Duration cpu, long memory, long misses, long evicted) implements GenerationEvent {}
+
+    /** The logical slots. A writer with logical replication sends this every few seconds, and before an orderly end. */
+    record Slots(int generation, SlotReport report) implements GenerationEvent {}
 
     /** What the server's log has had for its tenant since the last time, in order. Said once a second at most, and before Ended. */
     record Logged(int generation, List<LogLine> lines) implements GenerationEvent {

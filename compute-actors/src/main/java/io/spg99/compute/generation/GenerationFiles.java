@@ -3,12 +3,17 @@ package io.spg99.compute.generation;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.slot.Keeper;
+import io.spg99.compute.slot.OlderWal;
+import io.spg99.compute.slot.SlotLimits;
+import io.spg99.compute.slot.SlotStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
@@ -54,6 +59,9 @@ final class GenerationFiles {
     /** Writes all files but the WAL. Blocks. */
     void writeDataFiles(GenerationSpec spec, StartFiles.Chosen files) throws IOException {
         files.lay(run.pgdata(spec));
+        if (spec.logical()) {
+            Keeper.write(run.pgdata(spec), spec.base().start(), user);
+        }
     }
 
     /** Starts loading the shutdown state of the previous writer, if it stopped cleanly there. Does not block. */
@@ -79,7 +87,8 @@ final class GenerationFiles {
             throw new IOException("the WAL ends before the base image: end=" + recovery.end() + " image="
                     + spec.base().end());
         }
-        Lsn from = PgWalDirectory.needed(redo);
+        // A slot may need all of the first segment, and only whole segments can be added later.
+        Lsn from = spec.logical() ? pgWal.start() : PgWalDirectory.needed(redo);
         if (!(shutdownState.isDone() && restoreWal(spec, recovery, shutdownState.result(), from, pgWal.directory()))) {
             wal.fetch(spec, recovery, from, pgWal.directory());
         }
@@ -101,6 +110,26 @@ final class GenerationFiles {
      */
     void verifyHistory(GenerationSpec spec, Recovery recovery) throws IOException {
         walDirectory(spec, recovery, spec.base().start()).verifyHistory(spec.generation());
+    }
+
+    Optional<WalHold> walHold(GenerationSpec spec) {
+        return wal.slotHold(spec);
+    }
+
+    SlotStore slotStore(GenerationSpec spec, WriterAddress writer, SlotLimits limits) {
+        return new SlotStore(writer, run.pgdata(spec), spec.base().segmentSize(), walHold(spec), limits);
+    }
+
+    OlderWal olderWal(GenerationSpec spec, WriterAddress writer, Recovery recovery) {
+        return new OlderWal(
+                writer,
+                run.pgdata(spec),
+                user,
+                spec.base().segmentSize(),
+                recovery.history(),
+                recovery.end(),
+                (from, to, directory) ->
+                        wal.fetch(spec, new Recovery(recovery.history(), to, recovery.sources()), from, directory));
     }
 
     /** Writes the status file that the extension reads, and returns the cache's statistics. Blocks briefly. */

@@ -22,6 +22,7 @@ import java.util.OptionalInt;
  * @param previous     no generation between this number and {@code generation} was started; a lower value than 1 means
  *                     that this is not known, as in a message from an earlier release
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
+ * @param logical      whether the server has logical replication
  */
 public record GenerationSpec(
         String databaseId,
@@ -36,10 +37,46 @@ public record GenerationSpec(
         int failures,
         Optional<Instant> wantedSince,
         int previous,
-        Optional<String> tenant) {
+        Optional<String> tenant,
+        boolean logical) {
+
+    /** The managed configuration with logical replication is another one, whose version is higher by this much. */
+    private static final int LOGICAL_VERSIONS = 1000;
 
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
+    }
+
+    /** A released constructor, from before {@code logical} was added. */
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince,
+            int previous,
+            Optional<String> tenant) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                tenant,
+                false);
     }
 
     /** A released constructor, from before {@code tenant} was added. */
@@ -98,6 +135,16 @@ public record GenerationSpec(
                 failures,
                 wantedSince,
                 0);
+    }
+
+    /** Whether a writer that has reported this version of the managed configuration has logical replication. */
+    public static boolean isLogical(int version) {
+        return version > LOGICAL_VERSIONS;
+    }
+
+    /** The version of the managed configuration that this generation establishes. */
+    int wantedVersion() {
+        return ManagedConfiguration.VERSION + (logical ? LOGICAL_VERSIONS : 0);
     }
 
     /** A candidate. */

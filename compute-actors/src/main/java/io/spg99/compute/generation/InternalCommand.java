@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.slot.SlotRequest;
 import io.spg99.compute.statement.StatementFigures;
 import java.util.List;
 
@@ -16,6 +17,7 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         POLL_STATEMENTS,
         DEFERRED_TASKS,
         SYNC_LOGINS,
+        STORE_SLOTS,
         REPORT_MAINTENANCE,
         MAINTENANCE_LIMIT,
         STOP_AFTER_HANDOVER,
@@ -49,6 +51,8 @@ sealed interface InternalCommand extends GenerationCommand.Private {
     enum LoginsChanged implements InternalCommand {
         INSTANCE
     }
+
+    record SlotRequested(SlotRequest request) implements InternalCommand {}
 
     /** The server has logged a line for its tenant, after all earlier lines were taken. */
     enum LogAvailable implements InternalCommand {

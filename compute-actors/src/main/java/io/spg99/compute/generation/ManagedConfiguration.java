@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 final class ManagedConfiguration {
 
-    /** The version of the configuration that {@link #apply(GenerationSpec, Path)} establishes. */
+    /** The version of the configuration that {@link #apply} establishes. */
     static final int VERSION = 5;
 
     /**
@@ -47,7 +47,7 @@ final class ManagedConfiguration {
 
     /** NULL where the role or the database does not exist. */
     private static final String READ = """
-            SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolreplication OR rolbypassrls)
+            SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolbypassrls)
                            AND rolpassword IS NULL AND rolconnlimit = -1 AND (rolvaliduntil IS NULL OR rolvaliduntil = 'infinity')
                            AND (SELECT count(DISTINCT roleid) FROM pg_auth_members
                                 WHERE member = r.oid AND admin_option AND roleid IN (%s)) = %d
@@ -71,7 +71,7 @@ final class ManagedConfiguration {
                     SUBSCRIBE);
 
     private static final String ROLE_OPTIONS =
-            " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOREPLICATION NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
+            " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
 
     private enum Found {
         MISSING,
@@ -87,25 +87,7 @@ final class ManagedConfiguration {
 
     private ManagedConfiguration() {}
 
-    /**
-     * Makes the managed configuration hold, and takes back what keeps the owner out. Blocks; a caller that gives up interrupts
-     * the thread, which closes the connection.
-     *
-     * @param socket the server's Unix socket
-     */
-    static void apply(GenerationSpec spec, Path socket) throws SQLException {
-        try (Connection connection = AgentSession.open(socket)) {
-            // A database that has just got its name may have its parent's settings, which only a second pass finds.
-            if (apply(connection, spec)) {
-                apply(connection, spec);
-            }
-            if (DatabaseCtype.isOld(connection, spec)) {
-                DatabaseCtype.renew(spec, socket);
-            }
-        }
-    }
-
-    /** True if something had to be changed. */
+    /** Makes the configuration hold, and restores the owner's access. Blocks. Returns true if it changed something. */
     static boolean apply(Connection connection, GenerationSpec spec) throws SQLException {
         return apply(connection, spec.databaseName(), spec.roleName());
     }

@@ -2,7 +2,9 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.log.TenantLog;
+import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WriterNames;
 import io.spg99.storage.tls.TlsIdentity;
@@ -11,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The configuration files of a server, written whole: nothing is inherited from an image or an earlier run. What differs from
@@ -41,9 +44,20 @@ final class ServerConfiguration {
 
     /** Writes what all servers of a node and a profile have in common. */
     void write(Path pgdata, Profile profile) throws IOException {
-        put(pgdata, "postgresql.conf", postgresqlConf(profile));
+        write(pgdata, postgresqlConf(profile, preloaded));
+    }
+
+    private void write(Path pgdata, String postgresqlConf) throws IOException {
+        put(pgdata, "postgresql.conf", postgresqlConf);
         put(pgdata, "postgresql.auto.conf", "");
         put(pgdata, "standby.signal", "");
+    }
+
+    /** Like {@link #write(Path, Profile)}, for a server with logical replication. */
+    void writeLogical(Path pgdata, Profile profile, PostgresBinaries programs) throws IOException {
+        List<String> libraries =
+                Stream.concat(preloaded.stream(), Stream.of(SlotLibrary.NAME)).toList();
+        write(pgdata, postgresqlConf(profile, libraries) + SlotLibrary.install(programs));
     }
 
     /** Writes who may connect to a generation, and as whom. */
@@ -61,7 +75,7 @@ final class ServerConfiguration {
         user.writePrivate(pgdata.resolve(name), content.getBytes(StandardCharsets.UTF_8));
     }
 
-    private String postgresqlConf(Profile profile) {
+    private String postgresqlConf(Profile profile, List<String> libraries) {
         String standbys = SafekeeperId.ALL.stream().map(SafekeeperId::value).collect(Collectors.joining(", "));
         return """
                 # Written by the agent for one generation. It sets the port and the directories at the start.
@@ -169,7 +183,7 @@ final class ServerConfiguration {
                 SafekeeperId.QUORUM,
                 standbys,
                 quoteValue(
-                        preloaded.stream().map(ServerConfiguration::quoteWord).collect(Collectors.joining(", "))),
+                        libraries.stream().map(ServerConfiguration::quoteWord).collect(Collectors.joining(", "))),
                 profile.maxWalSizeMb(),
                 profile.checkpointTimeout().toSeconds(),
                 countsStatements() ? "pg_stat_statements.save = off\npg_stat_statements.max = 2000" : "",

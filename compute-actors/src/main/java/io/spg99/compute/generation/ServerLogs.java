@@ -2,11 +2,13 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
+import io.spg99.compute.slot.SlotRequest;
 import io.spg99.storage.postgres.PostgresLog;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -22,9 +24,10 @@ final class ServerLogs {
      *
      * @param loginsChanged  the server's login roles have changed
      * @param linesAvailable {@link #take} has lines again, after all earlier ones were taken
+     * @param slotRequest    a session waits for work on its replication slot
      */
-    record Listener(Runnable loginsChanged, Runnable linesAvailable) {
-        private static final Listener NONE = new Listener(() -> {}, () -> {});
+    record Listener(Runnable loginsChanged, Runnable linesAvailable, Consumer<SlotRequest> slotRequest) {
+        private static final Listener NONE = new Listener(() -> {}, () -> {}, request -> {});
     }
 
     private final RunDirectory run;
@@ -53,7 +56,10 @@ final class ServerLogs {
         Path pgdata = run.pgdata(spec);
         TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
         return line -> {
-            if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
+            Optional<SlotRequest> request = SlotRequest.in(line);
+            if (request.isPresent()) {
+                listeners.getOrDefault(pgdata, Listener.NONE).slotRequest().accept(request.get());
+            } else if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
                 listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();
             } else {
                 if (!TenantLog.isStatement(line)) {

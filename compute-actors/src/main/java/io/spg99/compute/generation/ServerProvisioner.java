@@ -88,13 +88,17 @@ final class ServerProvisioner implements AutoCloseable {
         FileTree.makeOpen(run.database(spec));
         // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
         boolean held = launcher.guarded() && !spec.prepareOnly();
-        // The spare server has allocated its shared memory already, so it fits one profile only.
-        Optional<PostgresProcess> server = held && spec.profile().equals(spareProfile)
+        // The spare server has allocated its shared memory already, so it fits one profile and one wal_level only.
+        Optional<PostgresProcess> server = held && spec.profile().equals(spareProfile) && !spec.logical()
                 ? spares.take(spec.image(), programs, pgdata)
                 : Optional.empty();
         if (server.isEmpty()) {
             images.layOut(spec.image(), pgdata);
-            configuration.write(pgdata, spec.profile());
+            if (spec.logical()) {
+                configuration.writeLogical(pgdata, spec.profile(), programs);
+            } else {
+                configuration.write(pgdata, spec.profile());
+            }
         }
         try {
             configuration.writeAccess(spec, pgdata);

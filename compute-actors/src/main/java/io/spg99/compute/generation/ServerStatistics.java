@@ -20,7 +20,7 @@ final class ServerStatistics {
     /** A commit waits for the second of three Safekeepers. PostgreSQL forgets what they took when nothing is written any more. */
     private static final String QUERY = """
             SELECT d.xact_commit, d.xact_rollback, d.blks_hit, d.blks_read, d.numbackends, pg_current_wal_lsn() - '0/0',
-                (SELECT extract(epoch FROM flush_lag) FROM pg_stat_replication WHERE flush_lag IS NOT NULL
+                (SELECT extract(epoch FROM flush_lag) FROM pg_stat_replication WHERE sync_priority > 0 AND flush_lag IS NOT NULL
                  ORDER BY flush_lag OFFSET 1 LIMIT 1)
             FROM pg_stat_database d WHERE d.datname = ?""";
 

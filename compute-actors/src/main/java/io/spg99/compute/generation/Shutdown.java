@@ -65,6 +65,7 @@ final class Shutdown {
     private final GenerationServer server;
     private final Standby standby;
     private final StatementMonitor statements;
+    private final SlotSync slots;
 
     /** Present in ENDING. */
     private Optional<Cause> cause = Optional.empty();
@@ -82,13 +83,19 @@ final class Shutdown {
     /** When SETTLE began, or when its progress was last reported. */
     private Instant progressReported = Instant.MIN;
 
-    Shutdown(GenerationContext context, GenerationServer server, Standby standby, StatementMonitor statements) {
+    Shutdown(
+            GenerationContext context,
+            GenerationServer server,
+            Standby standby,
+            StatementMonitor statements,
+            SlotSync slots) {
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
         this.server = server;
         this.standby = standby;
         this.statements = statements;
+        this.slots = slots;
     }
 
     void begin(Cause why) {
@@ -107,11 +114,14 @@ final class Shutdown {
         WriterAddress address = server.address();
         Runnable lastPoll = statements.lastPoll();
         progressReported = context.now();
+        Runnable storeSlots = slots.lastStore();
         Runnable progress = () -> context.self().tell(InternalCommand.SettleProgressed.INSTANCE);
         context.steps().run(Step.SETTLE, () -> {
             lastPoll.run();
             progress.run();
             node.queries().settle(spec, address, progress);
+            progress.run();
+            storeSlots.run();
         });
     }
 
@@ -143,6 +153,7 @@ final class Shutdown {
             WriterAddress address = server.address();
             Optional<FinalCommit> previous = finalCommit;
             Runnable lastPoll = statements.lastPoll();
+            slots.store();
             context.steps().start(Step.PREPARE_HANDOVER, () -> {
                 previous.ifPresent(FinalCommit::close);
                 lastPoll.run();

@@ -1,6 +1,8 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -90,6 +92,10 @@ final class StandbyLauncher {
             // A hot standby must allow as many connections as any writer before it.
             parameters.put("hot_standby", "on");
             parameters.put("max_connections", Integer.toString(settings.mostConnections()));
+            if (GenerationSpec.isLogical(spec.configured())
+                    || PgControl.read(run.pgdata(spec)).maxWalSenders() == SlotLibrary.WAL_SENDERS) {
+                parameters.put("max_wal_senders", Integer.toString(SlotLibrary.WAL_SENDERS));
+            }
         }
         Consumer<String> log = logs.sink(spec);
         PostgresProcess server = launcher.launchUnheld(spec, parameters, line -> {

@@ -167,14 +167,14 @@ final class Startup {
     }
 
     boolean needsConfiguration() {
-        return spec.configured() != ManagedConfiguration.VERSION || beginsSegment();
+        return spec.logical() || spec.configured() != spec.wantedVersion() || beginsSegment();
     }
 
     void configure() {
         WriterAddress address = server.address();
         boolean switchSegment = beginsSegment();
         context.steps().run(Step.CONFIGURE, () -> {
-            node.queries().configure(spec, address);
+            node.queries().configure(spec, address, node.files().walHold(spec));
             if (switchSegment) {
                 node.queries().switchWalSegment(address);
             }

@@ -30,6 +30,10 @@ enum Step {
     READ_LOGINS("UPKEEP"),
     /** Lets the sessions continue that have changed a login. */
     RELEASE_SESSIONS("LOGINS"),
+    /** Stores the logical slots. */
+    STORE_SLOTS,
+    /** Fetches the WAL of earlier generations for the logical slots. */
+    FETCH_OLDER_WAL,
     /** Prepares the server for a clean stop. */
     SETTLE,
     /** Vacuums and analyzes while the database is idle. */

@@ -15,11 +15,11 @@ final class StopPreparation {
 
     /**
      * Ends all sessions but the agent's. The shutdown would end them anyway, and until then they could use, lock or drop
-     * sequences.
+     * sequences. The shutdown would wait for the consumer of a logical slot to confirm all WAL.
      */
     private static final String END_CLIENTS = """
             SELECT pg_terminate_backend(pid, %d) FROM pg_stat_activity
-            WHERE backend_type = 'client backend'
+            WHERE (backend_type = 'client backend' OR (backend_type = 'walsender' AND datid IS NOT NULL))
                 AND (usename, application_name) IS DISTINCT FROM (current_user, current_setting('application_name'))""";
 
     /** The wait for each session that is still there after all were told to end. It could still drop a sequence. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,6 +18,11 @@ public interface WalProvider {
      * the end in the last one, does not matter. Blocks; is interrupted when the generation is stopped.
      */
     void fetch(GenerationSpec spec, Recovery recovery, Lsn start, Path pgWal) throws IOException;
+
+    /** Keeps WAL for the timeline's slots. It is empty if this provider never deletes WAL. */
+    default Optional<WalHold> slotHold(GenerationSpec spec) {
+        return Optional.empty();
+    }
 
     /** WAL that comes in, on threads of its own. For any thread. */
     interface Following {

@@ -17,7 +17,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 final class ActivityRoutes {
 
-    private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state");
+    private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state", "slot");
 
     private final EventRows events;
 

@@ -63,6 +63,7 @@ import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.scaling.MoveRequest;
 import io.spg99.lifecycle.database.scaling.Moving;
+import io.spg99.lifecycle.database.slot.SlotsChild;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.status.StateChangePublisher;
@@ -360,6 +361,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         SleepMaintenance maintenance = new SleepMaintenance(actor, computes);
         demand = new ClientDemand(actor, computes, pools, maintenance, meter);
         storage = new StorageProgress(actor, computes, quorum);
+        SlotsChild slots = new SlotsChild(actor, storage);
         statements = new StatementMonitor(actor, computes);
         MoveRequest moveRequest = new MoveRequest(actor);
         handoff = new Handoff(actor, computes, pools, quorum, moveRequest);
@@ -413,6 +415,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             boot.forgetTimeline();
             quorum.stop();
             storage.forget();
+            slots.stop();
             archiving.forget();
             meter.forgetTimeline();
         });
@@ -436,7 +439,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 removal,
                 demand,
                 maintenance,
-                meter);
+                meter,
+                slots,
+                projection);
         storageEvents = new StorageEventHandler(
                 actor,
                 computes,

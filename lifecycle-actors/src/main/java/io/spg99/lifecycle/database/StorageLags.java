@@ -23,6 +23,7 @@ public final class StorageLags {
 
     private final Clock clock;
     private final long walForSnapshot;
+    private final SlotMetrics slots = new SlotMetrics();
 
     // Each reporter has a key of its own, because the next actor of a database may start before the last has ended.
     private final Map<Object, Lag> databases = new ConcurrentHashMap<>();
@@ -40,6 +41,7 @@ public final class StorageLags {
     }
 
     public void bindTo(MeterRegistry meters) {
+        slots.bindTo(meters);
         for (SafekeeperId id : SafekeeperId.ALL) {
             Gauge.builder("spg99.safekeeper.lag.bytes", () -> safekeeperBytes(id))
                     .description("WAL that this Safekeeper lacks and the two others have")
@@ -64,6 +66,10 @@ public final class StorageLags {
     public Consumer<Optional<Lag>> databaseReporter() {
         Object key = new Object();
         return lag -> databases.compute(key, (same, before) -> lag.orElse(null));
+    }
+
+    public SlotMetrics slots() {
+        return slots;
     }
 
     public long walForSnapshot() {

@@ -7,7 +7,7 @@ import java.time.Instant;
 /**
  * One step in the life of a database, as followers of {@code /v2/events} see it.
  *
- * @param kind     {@code state} or {@code scale_state}: the field that has changed
+ * @param kind     {@code state} or {@code scale_state}: the field that has changed; or {@code slot}
  * @param tenant   name of the owner
  * @param from, to values of that field before and after
  */

@@ -33,12 +33,14 @@ public final class PgControl {
     private static final int REDO = 40;
     private static final int TIMELINE = 48;
     private static final int PREVIOUS_TIMELINE = 52;
+    private static final int OLDEST_XID = 84;
     private static final int CHECKPOINT_LENGTH = 88;
 
     /** From wal_level to track_commit_timestamp: the settings that a hot standby compares with its own. */
     private static final int LIMITS = 172;
 
     private static final int LIMITS_LENGTH = 32;
+    private static final int MAX_WAL_SENDERS = 188;
     private static final int BLOCK_SIZE = 216;
     private static final int BLOCKS_PER_FILE = 220;
     private static final int WAL_BLOCK_SIZE = 224;
@@ -117,6 +119,16 @@ public final class PgControl {
     /** TLI of the last checkpoint. */
     public int timeline() {
         return bytes.getInt(TIMELINE);
+    }
+
+    /** The oldest transaction ID that any row could have at the last checkpoint. */
+    public int oldestXid() {
+        return bytes.getInt(OLDEST_XID);
+    }
+
+    /** The writer's setting. A hot standby needs at least as many. */
+    public int maxWalSenders() {
+        return bytes.getInt(MAX_WAL_SENDERS);
     }
 
     /** Whether PostgreSQL was compiled for blocks of 8 kB and relation files of 1 GB, as snapshots assume. */

@@ -46,6 +46,9 @@ final class SealStatements {
     private static final String SET_PASSWORD = "UPDATE pg_authid SET rolpassword = ?, rolvaliduntil = to_timestamp(?)"
             + " WHERE rolname = ? AND NOT rolsuper";
 
+    /** The new timeline lacks the WAL of the logical slots, and their consumers may have changes that it lacks. */
+    private static final String DROP_SLOTS = "DROP SCHEMA IF EXISTS spg99_slots CASCADE";
+
     /**
      * What the new timeline begins with.
      *
@@ -83,6 +86,7 @@ final class SealStatements {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
             }
             execute(agent, DETACH_SUBSCRIPTIONS);
+            execute(agent, DROP_SLOTS);
             return new Kept(keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);

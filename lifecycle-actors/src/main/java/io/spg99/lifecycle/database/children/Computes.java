@@ -214,7 +214,8 @@ public final class Computes {
                 failures,
                 wantedSince,
                 database.nextGeneration() - 1,
-                Optional.of(spec.tenant()));
+                Optional.of(spec.tenant()),
+                spec.tunables().readers().logicalReplication());
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         return spawn(generation, actor.services().generation().apply(start, events));

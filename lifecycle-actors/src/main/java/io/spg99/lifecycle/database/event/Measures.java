@@ -1,9 +1,11 @@
 package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -13,6 +15,7 @@ import java.util.Optional;
  * @param walEnd end of the WAL that the quorum has
  * @param snapshotEnd end of the newest snapshot
  * @param storedBytes what object storage holds of the timeline, archived WAL included, after that snapshot
+ * @param slots the logical slots, only for showing them: the timeline itself has their state
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Measures(
@@ -21,7 +24,8 @@ public record Measures(
         Optional<Long> storedBytes,
         Optional<Live> live,
         Optional<Archive> archive,
-        Optional<Trim> trim) {
+        Optional<Trim> trim,
+        Optional<List<SlotReport.Slot>> slots) {
 
     public static final Measures NONE = new Measures(Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -58,6 +62,16 @@ public record Measures(
             long storedBytes,
             Optional<Instant> again) {}
 
+    public Measures(
+            Optional<Lsn> walEnd,
+            Optional<Lsn> snapshotEnd,
+            Optional<Long> storedBytes,
+            Optional<Live> live,
+            Optional<Archive> archive,
+            Optional<Trim> trim) {
+        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, Optional.empty());
+    }
+
     public Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
         this(walEnd, snapshotEnd, storedBytes, Optional.empty(), Optional.empty(), Optional.empty());
     }
@@ -70,11 +84,12 @@ public record Measures(
                 storedBytes.or(before::storedBytes),
                 live.or(before::live),
                 archive.or(before::archive),
-                trim.or(before::trim));
+                trim.or(before::trim),
+                slots.or(before::slots));
     }
 
     public Measures withWalEnd(Lsn end) {
-        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim);
+        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots);
     }
 
     /** Of two Pageservers one may say later what the other has said before. */
@@ -85,22 +100,27 @@ public record Measures(
                 Optional.of(bytes),
                 live,
                 archive,
-                trim);
+                trim,
+                slots);
     }
 
     public Measures withStoredBytes(long bytes) {
-        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim);
+        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots);
+    }
+
+    public Measures withSlots(List<SlotReport.Slot> changed) {
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, trim, Optional.of(List.copyOf(changed)));
     }
 
     public Measures with(Live changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim);
+        return new Measures(walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim, slots);
     }
 
     public Measures with(Archive changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim);
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots);
     }
 
     public Measures with(Trim changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed));
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed), slots);
     }
 }

@@ -13,6 +13,8 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
 import io.spg99.lifecycle.database.scaling.Handoff;
+import io.spg99.lifecycle.database.slot.SlotsChild;
+import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
@@ -43,6 +45,8 @@ public final class ComputeEventHandler {
     private final ClientDemand demand;
     private final SleepMaintenance maintenance;
     private final DatabaseMeter meter;
+    private final SlotsChild slots;
+    private final CatalogProjection projection;
 
     public ComputeEventHandler(
             DatabaseContext actor,
@@ -57,7 +61,9 @@ public final class ComputeEventHandler {
             Removal removal,
             ClientDemand demand,
             SleepMaintenance maintenance,
-            DatabaseMeter meter) {
+            DatabaseMeter meter,
+            SlotsChild slots,
+            CatalogProjection projection) {
         this.actor = actor;
         this.computes = computes;
         this.quorum = quorum;
@@ -71,6 +77,8 @@ public final class ComputeEventHandler {
         this.demand = demand;
         this.maintenance = maintenance;
         this.meter = meter;
+        this.slots = slots;
+        this.projection = projection;
     }
 
     public Step.Go onEvent(Existing database, GenerationEvent event) {
@@ -83,6 +91,9 @@ public final class ComputeEventHandler {
         }
         if (event instanceof GenerationEvent.Executed executed) {
             return Step.act(() -> statements.save(executed.statements()));
+        }
+        if (event instanceof GenerationEvent.Configured configured) {
+            slots.onConfigured(database, configured.version());
         }
         if (computes.isCandidate(event.generation())) {
             return onCandidateEvent(database, event);
@@ -118,12 +129,17 @@ public final class ComputeEventHandler {
             case GenerationEvent.Maintained maintained -> stopping.onMaintained(database);
             case GenerationEvent.Figures figures -> Step.act(() -> meter.figures(figures));
             case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.writerRef()));
+            case GenerationEvent.Slots reported -> onSlots(database, reported);
             case GenerationEvent.Running running -> Step.act(() -> statements.onRunning(running));
             case GenerationEvent.Ended ended -> onWriterEnded(database, ended);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
         };
+    }
+
+    private Step.Go onSlots(Existing database, GenerationEvent.Slots reported) {
+        return slots.onReport(database, reported.report()) ? projection.onMeasured(database) : Step.NOTHING;
     }
 
     /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
@@ -185,6 +201,7 @@ public final class ComputeEventHandler {
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
             // A candidate sends logins only after it has taken over.
             case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));
+            case GenerationEvent.Slots reported -> onSlots(database, reported);
             case GenerationEvent.Running running -> actor.ignoreStale(running);
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);

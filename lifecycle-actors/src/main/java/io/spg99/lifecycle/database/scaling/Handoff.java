@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.scaling;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
@@ -204,6 +205,7 @@ public final class Handoff {
             case STEADY ->
                 database.lifecycle() == Lifecycle.READY
                                 && (database.chosenProfile() != database.runningProfile()
+                                        || hasOtherWalLevel(database)
                                         || move.isFor(database.generation()))
                                 && !waiting
                         ? begin(database)
@@ -215,9 +217,16 @@ public final class Handoff {
                         state -> {},
                         new DrainStarted(actor.now()));
             case SWITCHING -> complete();
-            case COOLDOWN -> move.isFor(database.generation()) ? endCooldown() : Step.NOTHING;
+            case COOLDOWN ->
+                move.isFor(database.generation()) || hasOtherWalLevel(database) ? endCooldown() : Step.NOTHING;
             case DRAINING, STOPPING_OLD, STARTING_NEW, FAILED -> Step.NOTHING;
         };
+    }
+
+    /** Only a new server can turn logical replication on or off. */
+    private static boolean hasOtherWalLevel(Existing database) {
+        return database.spec().tunables().readers().logicalReplication()
+                != GenerationSpec.isLogical(database.configured());
     }
 
     private Step begin(Existing database) {
@@ -228,7 +237,7 @@ public final class Handoff {
         forMove = move.isFor(database.generation());
         return Step.go(
                 database.chosenProfile() == database.runningProfile()
-                        ? "the database moves to another node"
+                        ? (forMove ? "the database moves to another node" : "logical_replication has changed")
                         : database.runningProfile() + " to " + database.chosenProfile() + ": "
                                 + database.scaling().choice().orElse(""),
                 state -> {
@@ -564,7 +573,8 @@ public final class Handoff {
     private Step complete() {
         return Step.go(
                 "the Gateways were given the new writer",
-                state -> actor.timers().start(HandoffTimer.COOLDOWN, timings.cooldown()),
+                state -> actor.timers()
+                        .start(HandoffTimer.COOLDOWN, hasOtherWalLevel(state) ? Duration.ZERO : timings.cooldown()),
                 new HandoffCompleted(actor.now()));
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -89,6 +90,10 @@ public final class StorageProgress {
         }
         unarchivedSince =
                 measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> seenAt);
+    }
+
+    public void onSlots(List<SlotReport.Slot> slots) {
+        measures = measures.withSlots(slots);
     }
 
     public void onTrimmed(Existing database, Measures.Trim trim, long liveBytes) {

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decodes the records that end transactions, and the logical messages of {@code spg99_notable}. It keeps only the first
- * and the last bytes of a record, because a commit record can have any length. A record that it cannot decode counts as
+ * bytes of a record, because a commit record can have any length. A record that it cannot decode counts as
  * one of another kind.
  *
  * <p>Layout in PostgreSQL 17 (xlogrecord.h, xact.h, message.h; little endian):
@@ -68,10 +68,9 @@ final class TransactionRecords implements WalRecordWalker.Listener {
     private static final int XACT_COMMIT_PREPARED = 0x30;
     private static final int XACT_ABORT_PREPARED = 0x40;
     private static final int XACT_HAS_INFO = 0x80;
-    private static final int XINFO_HAS_TWOPHASE = 1 << 4;
-    private static final int XINFO_HAS_ORIGIN = 1 << 5;
-    private static final int XINFO_HAS_GID = 1 << 7;
-    private static final int ORIGIN_BYTES = 16;
+
+    /** The length of the main data, the time, xinfo and the xid. */
+    private static final int SHORTEST_PREPARED = 18;
 
     private static final int RM_LOGICAL_MESSAGE = 21;
 
@@ -91,7 +90,9 @@ final class TransactionRecords implements WalRecordWalker.Listener {
 
     private final Events events;
     private final byte[] head = new byte[FIXED_BYTES + NotableMessage.MOST_BYTES];
-    private final byte[] tail = new byte[Integer.BYTES + ORIGIN_BYTES];
+
+    /** The header has the xid of the session that ends a prepared transaction, which normally has none. */
+    private PreparedXid prepared = new PreparedXid();
 
     TransactionRecords(Events events) {
         this.events = events;
@@ -101,18 +102,18 @@ final class TransactionRecords implements WalRecordWalker.Listener {
     public void data(ByteBuffer header, int offset, ByteBuffer part) {
         int manager = manager(header);
         if (manager == RM_XACT || manager == RM_LOGICAL_MESSAGE) {
-            copy(part, offset, head, 0);
-            copy(part, offset, tail, dataLength(header) - tail.length);
+            if (offset < head.length) {
+                part.get(part.position(), head, offset, Math.min(part.remaining(), head.length - offset));
+            }
+        }
+        if (manager == RM_XACT && endsPrepared(header.get(16)) && dataLength(header) >= SHORTEST_PREPARED) {
+            prepared.accept(offset - mainData(header).position() - Long.BYTES, part);
         }
     }
 
-    /** Copies what the part and the window have in common. Both offsets count from the start of the record's data. */
-    private static void copy(ByteBuffer part, int partOffset, byte[] window, int windowOffset) {
-        int from = Math.max(partOffset, windowOffset);
-        int to = Math.min(partOffset + part.remaining(), windowOffset + window.length);
-        if (from < to) {
-            part.get(part.position() + from - partOffset, window, from - windowOffset, to - from);
-        }
+    private static boolean endsPrepared(int info) {
+        int operation = info & XACT_OPERATION;
+        return (info & XACT_HAS_INFO) != 0 && (operation == XACT_COMMIT_PREPARED || operation == XACT_ABORT_PREPARED);
     }
 
     @Override
@@ -129,6 +130,9 @@ final class TransactionRecords implements WalRecordWalker.Listener {
             // Redo decides whether the record is valid. Snapshots must go on without what it says about commits.
             LOG.warn("skipping a WAL record that cannot be decoded: lsn={} reason={}", begin, e.toString());
         }
+        if (manager(header) == RM_XACT) {
+            prepared = new PreparedXid();
+        }
         events.passed(begin, end);
     }
 
@@ -144,9 +148,9 @@ final class TransactionRecords implements WalRecordWalker.Listener {
     private void transaction(ByteBuffer header, int info, Lsn begin) {
         switch (info & XACT_OPERATION) {
             case XACT_COMMIT -> events.committed(xid(header), time(mainData(header)), begin);
-            case XACT_COMMIT_PREPARED -> events.committed(preparedXid(header, info), time(mainData(header)), begin);
+            case XACT_COMMIT_PREPARED -> events.committed(prepared.xid(), time(mainData(header)), begin);
             case XACT_ABORT -> events.aborted(xid(header));
-            case XACT_ABORT_PREPARED -> events.aborted(preparedXid(header, info));
+            case XACT_ABORT_PREPARED -> events.aborted(prepared.xid());
             case XACT_PREPARE -> events.prepared(xid(header));
             default -> {}
         }
@@ -154,19 +158,6 @@ final class TransactionRecords implements WalRecordWalker.Listener {
 
     private static Instant time(ByteBuffer data) {
         return POSTGRES_EPOCH.plus(data.getLong(), ChronoUnit.MICROS);
-    }
-
-    /** The header has the xid of the session that ends the prepared transaction, which normally has none. */
-    private int preparedXid(ByteBuffer header, int info) {
-        ByteBuffer data = mainData(header);
-        data.getLong();
-        int xinfo = (info & XACT_HAS_INFO) == 0 ? 0 : data.getInt();
-        int fromEnd = Integer.BYTES + ((xinfo & XINFO_HAS_ORIGIN) == 0 ? 0 : ORIGIN_BYTES);
-        // Writers have wal_level = replica, so no name follows the xid.
-        if ((xinfo & (XINFO_HAS_TWOPHASE | XINFO_HAS_GID)) != XINFO_HAS_TWOPHASE || data.remaining() < fromEnd) {
-            return NO_XID;
-        }
-        return ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN).getInt(tail.length - fromEnd);
     }
 
     private void message(ByteBuffer header) {

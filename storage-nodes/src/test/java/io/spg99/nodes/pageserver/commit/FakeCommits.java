@@ -29,13 +29,15 @@ final class FakeCommits {
         return add(1, 0x00, xid, buffer(8).putLong(second * 1_000_000));
     }
 
-    /** @param lists how many bytes lie between the record's flags and the xid */
-    Lsn commitPrepared(int xid, long second, int lists) {
-        return add(
-                1,
-                0xB0,
-                0,
-                buffer(16 + lists).putLong(second * 1_000_000).putInt(1 << 4).putInt(12 + lists, xid));
+    /** The record ends with the transaction's name, as with {@code wal_level = logical}. */
+    Lsn commitPrepared(int xid, long second, int listBytes) {
+        int subtransactions = listBytes / Integer.BYTES;
+        int xidAt = 16 + subtransactions * Integer.BYTES;
+        ByteBuffer data = buffer(xidAt + 6)
+                .putLong(second * 1_000_000)
+                .putInt(1 << 1 | 1 << 4 | 1 << 7)
+                .putInt(subtransactions);
+        return add(1, 0xB0, 0, data.position(xidAt).putInt(xid).put((byte) 'x'));
     }
 
     void prepare(int xid) {

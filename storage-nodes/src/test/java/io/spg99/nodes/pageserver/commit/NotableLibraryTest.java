@@ -81,6 +81,8 @@ class NotableLibraryTest {
                         "off",
                         "full_page_writes",
                         "off",
+                        "wal_level",
+                        "logical",
                         "max_prepared_transactions",
                         "2",
                         "max_locks_per_transaction",

@@ -1,0 +1,5 @@
+/** The agent's work for logical replication slots, which outlive their server. See {@code docs/internals/slots.md}. */
+@NullMarked
+package io.spg99.compute.slot;
+
+import org.jspecify.annotations.NullMarked;

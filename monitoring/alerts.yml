@@ -179,6 +179,22 @@ groups:
           summary: Commits are slow on {{ $labels.instance }}
           description: One commit in ten waits at least {{ $value | humanizeDuration }} for the Safekeepers.
           runbook_url: operations/alerts.md#spg99commitsslow
+      - alert: Spg99SlotAtRisk
+        expr: spg99_slot_limit_ratio >= 0.5
+        labels:
+          severity: warning
+        annotations:
+          summary: A replication slot on {{ $labels.instance }} is at risk of being dropped
+          description: The slot has reached {{ $value | humanizePercentage }} of its limit.
+          runbook_url: operations/alerts.md#spg99slotatrisk
+      - alert: Spg99SlotDropped
+        expr: increase(spg99_slots_dropped_total[30m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A replication slot on {{ $labels.instance }} was dropped
+          description: Its consumer needs a new slot and a new copy of the data.
+          runbook_url: operations/alerts.md#spg99slotdropped
       - alert: Spg99ReadsFailing
         expr: increase(spg99_read_through_failed_reads_total[5m]) > 0
         labels:

@@ -269,6 +269,23 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_slot_limit_ratio{job="spg99", instance="db1"}'
+        values: 0.4+0x9 0.6+0x9 0+0x50
+      - series: 'spg99_slots_dropped_total{job="spg99", instance="db1"}'
+        values: 0+0x19 1+0x50
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99SlotAtRisk", job="spg99", instance="db1"}', value: 1}]
+      - expr: *firing
+        eval_time: 21m
+        exp_samples: [{labels: '{alertname="Spg99SlotDropped", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 55m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_scrub_age_seconds{job="spg99", instance="db1"}'
         values: 500000+0x9 700000+0x39 0+0x20
       - *up

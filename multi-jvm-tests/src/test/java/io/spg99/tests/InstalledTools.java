@@ -16,7 +16,7 @@ public final class InstalledTools {
     private InstalledTools() {}
 
     /** Returns a directory of the installation, which may not exist. */
-    static Path directory(String name) {
+    public static Path directory(String name) {
         return Path.of(System.getProperty("spg99.tools"), name);
     }
 

@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.postgres.LogNames;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WalSource;
@@ -78,7 +79,7 @@ public final class ReplicaServer {
                 "5s",
                 // A hot standby needs as many as any writer whose WAL it replays.
                 "max_wal_senders",
-                "26",
+                Integer.toString(SlotLibrary.WAL_SENDERS),
                 // Nothing advances the Safekeepers' slot here, so it would keep all WAL.
                 "max_slot_wal_keep_size",
                 "0",

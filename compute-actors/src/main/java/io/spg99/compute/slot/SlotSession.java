@@ -18,6 +18,9 @@ final class SlotSession {
     private static final String COLUMNS =
             "name, plugin, two_phase, two_phase_at, failover, restart_lsn, confirmed_flush, catalog_xmin";
 
+    /** The attempts follow each other faster than a consumer can connect again, and take about a second. */
+    private static final int DROP_ATTEMPTS = 300;
+
     /**
      * A slot of the running server.
      *
@@ -137,11 +140,15 @@ final class SlotSession {
 
     /** Ends the slot's consumer, and drops the slot. Returns false if a consumer still has it. */
     boolean drop(String name) throws SQLException {
-        execute("SELECT pg_terminate_backend(active_pid, 1000) FROM pg_replication_slots WHERE slot_name = ?", name);
-        execute(
-                "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = ? AND NOT active",
-                name);
-        return !isTrue("SELECT true FROM pg_replication_slots WHERE slot_name = ?", name);
+        String slot = " FROM pg_replication_slots WHERE slot_name = ?";
+        for (int attempt = 0; attempt < DROP_ATTEMPTS; attempt++) {
+            execute("SELECT pg_terminate_backend(active_pid), pg_sleep(0.002)" + slot, name);
+            execute("SELECT pg_drop_replication_slot(slot_name)" + slot + " AND NOT active", name);
+            if (!isTrue("SELECT true" + slot, name)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void moveKeeperToStored() throws SQLException {

@@ -7,6 +7,7 @@ import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.replica.Replica;
 import io.spg99.compute.replica.ReplicaEvent;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -132,6 +133,19 @@ public class GenerationMessagesTest {
                 new GenerationEvent.HandOverPrepared(4, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.HandedOver(4),
                 new GenerationEvent.Busy(4),
+                new GenerationEvent.Slots(
+                        4,
+                        new SlotReport(
+                                List.of(new SlotReport.Slot(
+                                        "feed",
+                                        "pgoutput",
+                                        true,
+                                        END,
+                                        END,
+                                        1,
+                                        2,
+                                        new SlotReport.Usage(0.5, "keeps WAL"))),
+                                Map.of("old", "keeps too much"))),
                 new GenerationEvent.Maintained(4),
                 new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4),
                 new GenerationEvent.Figures(

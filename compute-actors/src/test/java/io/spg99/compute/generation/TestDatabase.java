@@ -53,6 +53,7 @@ final class TestDatabase {
     TlsIdentity safekeeperIdentity = platform.safekeeper();
     ComputeSettings settings = ComputeSettings.defaults();
     Profile profile = Profile.L1;
+    boolean logical;
     /** Version of the managed configuration that the next generation is told of. */
     int known;
 
@@ -94,7 +95,20 @@ final class TestDatabase {
             this.generation = generation;
             this.node = node;
             this.spec = new GenerationSpec(
-                    id, name, role, image, base, generation, known, profile, OptionalInt.empty(), 0, Optional.empty());
+                    id,
+                    name,
+                    role,
+                    image,
+                    base,
+                    generation,
+                    known,
+                    profile,
+                    OptionalInt.empty(),
+                    0,
+                    Optional.empty(),
+                    0,
+                    Optional.empty(),
+                    logical);
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }
@@ -157,6 +171,7 @@ final class TestDatabase {
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Busy
                 || event instanceof GenerationEvent.Logins
+                || event instanceof GenerationEvent.Slots
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {
             event = owner.receiveMessage(PATIENCE);

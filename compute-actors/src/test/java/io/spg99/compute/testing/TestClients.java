@@ -36,8 +36,23 @@ public final class TestClients {
             WriterAddress writer, TlsIdentity identity, String database, String role, String options)
             throws SQLException {
         Properties properties = tls(identity);
-        properties.setProperty("user", role);
         properties.setProperty("options", options);
+        return connect(writer, properties, database, role);
+    }
+
+    /** The same, for logical replication. */
+    public static Connection connectConsumer(WriterAddress writer, TlsIdentity identity, String database, String role)
+            throws SQLException {
+        Properties properties = tls(identity);
+        properties.setProperty("replication", "database");
+        properties.setProperty("preferQueryMode", "simple");
+        properties.setProperty("assumeMinServerVersion", "17");
+        return connect(writer, properties, database, role);
+    }
+
+    private static Connection connect(WriterAddress writer, Properties properties, String database, String role)
+            throws SQLException {
+        properties.setProperty("user", role);
         String name = java.net.URLEncoder.encode(database, java.nio.charset.StandardCharsets.UTF_8);
         return Objects.requireNonNull(new Driver()
                 .connect("jdbc:postgresql://" + writer.host() + ":" + writer.port() + "/" + name, properties));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
@@ -18,6 +19,8 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Readers;
 import io.spg99.storage.history.Preparation;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -100,6 +103,16 @@ class GoldenEventsTest {
         Preparation steps = new Preparation(Optional.of("DELETE FROM card"), true, Optional.of("CALL seed()"));
         Copy from = new Copy(Samples.SOURCE, false).with(Optional.of(steps));
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), from, Samples.AT), ".prepared");
+    }
+
+    @Test
+    void theSlotsOfASleepingDatabaseAreRead() throws Exception {
+        SlotReport.Slot slot = new SlotReport.Slot(
+                "feed", "pgoutput", false, new Lsn(8), new Lsn(16), 1, 9, new SlotReport.Usage(0.5, "keeps WAL"));
+        check(
+                new DatabaseEvent.TimelineMeasured(
+                        Measures.NONE.withSlots(List.of(slot)), Optional.empty(), Samples.AT),
+                ".slots");
     }
 
     private static void check(Object value, String variant) throws Exception {

@@ -140,6 +140,9 @@ public final class Handoff {
     /** The candidate was started for a move, so it does not run on a node that is to be emptied. */
     private boolean forMove;
 
+    /** The candidate was started with logical replication. */
+    private boolean logical;
+
     private Departure departure = Departure.NONE;
 
     public Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum, MoveRequest move) {
@@ -234,6 +237,7 @@ public final class Handoff {
         phases.clear();
         mark = actor.now();
         int generation = database.nextGeneration();
+        logical = database.spec().tunables().readers().logicalReplication();
         forMove = move.isFor(database.generation());
         return Step.go(
                 database.chosenProfile() == database.runningProfile()
@@ -250,6 +254,9 @@ public final class Handoff {
     }
 
     private Step reconsider(Existing database) {
+        if (logical != database.spec().tunables().readers().logicalReplication()) {
+            return abandon("logical_replication has changed", Duration.ZERO);
+        }
         Optional<io.spg99.lifecycle.model.Profile> preparing =
                 database.scaling().preparing();
         return preparing.filter(database.chosenProfile()::equals).isPresent()

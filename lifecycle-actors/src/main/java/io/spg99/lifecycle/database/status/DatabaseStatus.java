@@ -13,6 +13,7 @@ import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.Autoscaling;
+import io.spg99.lifecycle.database.slot.SlotViews;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
@@ -125,7 +126,8 @@ public final class DatabaseStatus {
     }
 
     private ReadersView readers(Existing database) {
-        return replicas.addTo(ReadersView.of(database.spec().tunables().readers()));
+        return replicas.addTo(ReadersView.of(database.spec().tunables().readers()))
+                .withSlots(SlotViews.of(database, storage.known(database)));
     }
 
     public void setRestoreTrouble(Optional<String> reason) {

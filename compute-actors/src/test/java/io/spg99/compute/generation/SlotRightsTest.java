@@ -1,0 +1,161 @@
+package io.spg99.compute.generation;
+
+import static io.spg99.compute.testing.TestClients.ask;
+import static io.spg99.compute.testing.TestClients.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.testing.TestClients;
+import io.spg99.storage.safekeeper.WriterAddress;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** What a server with logical replication allows and refuses by itself, without the Gateway's checks. */
+class SlotRightsTest {
+
+    private static final ActorTestKit KIT =
+            ActorTestKit.create(ConfigFactory.parseString("spg99.compute.slots.max-age = 500")
+                    .withFallback(ConfigFactory.load("application-test")));
+
+    private static final String SLOTS =
+            "SELECT string_agg(slot_name, ' ' ORDER BY slot_name) FROM pg_replication_slots";
+
+    private final TestDatabase database;
+    private TestDatabase.Run generation;
+    private WriterAddress writer;
+
+    SlotRightsTest() throws Exception {
+        database = new TestDatabase(KIT);
+        database.logical = true;
+        generation = database.start(2);
+        writer = generation.configured().writer();
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        generation.stop();
+    }
+
+    @AfterAll
+    static void stopKit() {
+        KIT.shutdownTestKit();
+    }
+
+    @Test
+    void givenTheOwner_whenItUsesPhysicalReplicationOtherPluginsOrThePlatformsSlots_thenItIsRefused() throws Exception {
+        try (Connection consumer = consumer(database.role)) {
+            run(consumer, "IDENTIFY_SYSTEM");
+            run(consumer, "CREATE_REPLICATION_SLOT own LOGICAL pgoutput");
+            for (String command : List.of(
+                    "BASE_BACKUP",
+                    "UPLOAD_MANIFEST",
+                    "TIMELINE_HISTORY 2",
+                    "START_REPLICATION 0/0",
+                    "START_REPLICATION SLOT spg99_quorum LOGICAL 0/0",
+                    "READ_REPLICATION_SLOT spg99_quorum",
+                    "CREATE_REPLICATION_SLOT s PHYSICAL",
+                    "CREATE_REPLICATION_SLOT spg99_s LOGICAL pgoutput",
+                    "CREATE_REPLICATION_SLOT s LOGICAL \"$libdir/pgoutput\"",
+                    "DROP_REPLICATION_SLOT SPG99_KEEPER",
+                    "ALTER_REPLICATION_SLOT spg99_keeper (FAILOVER)",
+                    "SELECT pg_create_physical_replication_slot('s')",
+                    "SELECT pg_copy_physical_replication_slot('spg99_quorum', 's')",
+                    "SELECT pg_create_logical_replication_slot('s', 'wal2json')",
+                    "SELECT pg_copy_logical_replication_slot('own', 'spg99_s')",
+                    "SELECT pg_copy_logical_replication_slot('own', 's', false, '$libdir/pgoutput')",
+                    "SELECT pg_replication_slot_advance('spg99_quorum', pg_current_wal_lsn())",
+                    "SELECT pg_drop_replication_slot('spg99_keeper')",
+                    "SET log_replication_commands = off")) {
+                assertFails("42501", command, () -> run(consumer, command));
+            }
+            run(consumer, "SET default_transaction_read_only = on");
+            assertFails("25006", "read-only", () -> run(consumer, "SELECT pg_drop_replication_slot('own')"));
+            assertEquals("own spg99_keeper spg99_quorum", ask(consumer, SLOTS));
+        }
+    }
+
+    @Test
+    void givenTheOwner_thenItPublishesEverything_andDecidesWhoMayConsume() throws Exception {
+        try (Connection owner = database.connect(writer)) {
+            run(owner, """
+                    CREATE SCHEMA other; CREATE TABLE other.t (n int); CREATE ROLE reader LOGIN REPLICATION;
+                    CREATE PUBLICATION everything FOR ALL TABLES; CREATE PUBLICATION parts FOR TABLES IN SCHEMA public;
+                    ALTER PUBLICATION parts ADD TABLES IN SCHEMA other; GRANT CREATE ON DATABASE app TO reader""");
+            assertEquals("2", ask(owner, "SELECT count(*) FROM pg_publication_tables"));
+            run(owner, "DROP PUBLICATION everything, parts");
+            String mixed = "CREATE PUBLICATION p FOR TABLES IN SCHEMA public, TABLE other.t WHERE (n > 0)";
+            assertFails("42501", mixed, () -> run(owner, mixed));
+            try (Connection reader = consumer("reader")) {
+                run(reader, "CREATE_REPLICATION_SLOT s TEMPORARY LOGICAL pgoutput");
+                assertFails("42501", "not the owner", () -> run(reader, "CREATE PUBLICATION p FOR ALL TABLES"));
+            }
+            run(owner, "ALTER ROLE reader NOREPLICATION");
+            assertFails("42501", "no attribute", () -> consumer("reader"));
+        }
+    }
+
+    @Test
+    void givenSixteenConsumers_thenTheNextIsRefused() throws Exception {
+        List<Connection> consumers = new ArrayList<>();
+        while (consumers.size() < 16) {
+            consumers.add(consumer(database.role));
+        }
+        assertFails("53300", "one more", () -> consumer(database.role));
+        for (Connection consumer : consumers) {
+            consumer.close();
+        }
+    }
+
+    @Test
+    void givenSlots_thenTheNextWriterHasTheirOptions_andDropsOneThatHoldsVacuumBack() throws Exception {
+        String states = "SELECT (plugin, database, two_phase, failover, restart_lsn, confirmed_flush_lsn, catalog_xmin)"
+                + " FROM pg_replication_slots WHERE slot_name = 'old'";
+        String before;
+        try (Connection consumer = consumer(database.role)) {
+            run(consumer, "CREATE_REPLICATION_SLOT old LOGICAL test_decoding (TWO_PHASE)");
+            run(consumer, "ALTER_REPLICATION_SLOT old (FAILOVER)");
+            run(consumer, "CREATE TABLE t (n int); INSERT INTO t VALUES (1)");
+            run(consumer, "SELECT pg_replication_slot_advance('old', pg_current_wal_lsn())");
+            run(consumer, "BEGIN; INSERT INTO t VALUES (2); PREPARE TRANSACTION 'open'");
+            before = ask(consumer, states);
+        }
+        generation.stop();
+        generation = database.start(3);
+        writer = generation.configured().writer();
+
+        try (Connection owner = database.connect(writer)) {
+            assertEquals(before, ask(owner, states));
+            run(owner, "COMMIT PREPARED 'open'");
+            assertEquals(
+                    "BEGIN|table public.t: INSERT: n[integer]:2|PREPARE TRANSACTION 'open'|COMMIT PREPARED 'open'",
+                    ask(
+                            owner,
+                            "SELECT string_agg(data, '|') FROM pg_logical_slot_peek_changes('old', NULL, NULL,"
+                                    + " 'include-xids', 'off', 'skip-empty-xacts', 'on')"));
+            run(owner, "DO 'BEGIN FOR i IN 1..600 LOOP PERFORM txid_current(); COMMIT; END LOOP; END'");
+            Awaitility.await("no slot holds vacuum back")
+                    .atMost(TestDatabase.PATIENCE)
+                    .until(() -> ask(owner, "SELECT count(catalog_xmin) FROM pg_replication_slots")
+                            .equals("0"));
+            assertEquals("spg99_keeper spg99_quorum", ask(owner, SLOTS));
+        }
+    }
+
+    private Connection consumer(String role) throws SQLException {
+        return TestClients.connectConsumer(writer, database.platform.gateway(), database.name, role);
+    }
+
+    private static void assertFails(String state, String what, Executable action) {
+        SQLException failure = assertThrows(SQLException.class, action, what);
+        assertEquals(state, failure.getSQLState(), what + ": " + failure);
+    }
+}

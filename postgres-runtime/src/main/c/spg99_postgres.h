@@ -1313,6 +1313,7 @@ extern void CheckSlotPermissions(void);
 extern ReplicationSlot *SearchNamedReplicationSlot(const char *name, bool need_lock);
 extern void ReplicationSlotCreate(const char *name, bool logical, ReplicationSlotPersistency persistency,
                                   bool two_phase, bool failover, bool synced);
+extern bool ReplicationSlotsCountDBSlots(Oid database, int *slots, int *active);
 extern void ReplicationSlotPersist(void);
 extern void ReplicationSlotRelease(void);
 extern void ReplicationSlotsComputeRequiredXmin(bool already_locked);

@@ -1,7 +1,10 @@
 /* The refusals that replication commands and SQL functions share. */
 #include "slots.h"
 
-#define PLATFORM "spg99"
+#define PLATFORM "spg99_"
+
+/* The rest of max_replication_slots stays free for the platform. Without it, a Safekeeper could not connect again. */
+#define MAX_SLOTS 16
 
 void
 fail(const char *reason)
@@ -31,11 +34,35 @@ refuse_physical(void)
     refuse("use physical replication", "Use a logical slot, a read replica or pg_dump.");
 }
 
+/* A Safekeeper can stream only while it holds a temporary slot with its ID, or with its ID and a suffix. */
+static bool
+is_of_safekeeper(const char *name)
+{
+    return strncmp(name, "sk", 2) == 0 && name[2] >= '1' && name[2] <= '3' && (name[3] == '\0' || name[3] == '_');
+}
+
 void
 check_slot_name(const char *name)
 {
-    if (strncmp(name, PLATFORM, strlen(PLATFORM)) == 0)
-        refuse("use a slot whose name begins with \"" PLATFORM "\"", "These slots are the platform's.");
+    if (strncmp(name, PLATFORM, strlen(PLATFORM)) == 0 || is_of_safekeeper(name))
+        refuse("use this slot name",
+               "The names sk1, sk2 and sk3 are the platform's, and so are the prefixes sk1_, sk2_, sk3_ and " PLATFORM ".");
+}
+
+void
+check_number_of_slots(void)
+{
+    int slots;
+    int active;
+
+    ReplicationSlotsCountDBSlots(MyDatabaseId, &slots, &active);
+    if (slots > MAX_SLOTS && errstart(ERROR, NULL))
+    {
+        errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED);
+        errmsg_internal("a database can have at most %d logical replication slots", MAX_SLOTS);
+        errhint("Drop a slot that is not used any more.");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
 }
 
 /* SlotLibrary.java gives this library the same names. Any other name, such as a path, would bypass plugin.c. */

@@ -34,6 +34,9 @@ void refuse_physical(void);
 void check_slot_name(const char *name);
 void check_plugin(const char *name);
 
+/* Call it while the new slot exists, so that concurrent sessions count each other's slots. */
+void check_number_of_slots(void);
+
 /*** waits.c ***/
 
 XLogRecPtr quorum_position(void);

@@ -162,7 +162,7 @@ class SlotsIT {
 
         assertFalse(hasObjects("readers"));
         assertTrue(dev.api().get(APP).body().path("slots").isEmpty());
-        assertEquals(List.of("spg99_quorum"), query("SELECT slot_name FROM pg_replication_slots"));
+        assertEquals(List.of("spg99_quorum"), query("SELECT slot_name FROM pg_replication_slots WHERE NOT temporary"));
         SQLException refused = assertThrows(
                 SQLException.class,
                 () -> execute("SET ROLE reader", "SELECT pg_create_physical_replication_slot('s')"));

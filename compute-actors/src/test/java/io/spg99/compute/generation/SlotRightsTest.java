@@ -66,6 +66,8 @@ class SlotRightsTest {
                     "CREATE_REPLICATION_SLOT spg99_s LOGICAL pgoutput",
                     "CREATE_REPLICATION_SLOT s LOGICAL \"$libdir/pgoutput\"",
                     "DROP_REPLICATION_SLOT SPG99_KEEPER",
+                    "CREATE_REPLICATION_SLOT sk3 LOGICAL pgoutput",
+                    "SELECT pg_create_logical_replication_slot('sk1_other', 'pgoutput')",
                     "ALTER_REPLICATION_SLOT spg99_keeper (FAILOVER)",
                     "SELECT pg_create_physical_replication_slot('s')",
                     "SELECT pg_copy_physical_replication_slot('spg99_quorum', 's')",
@@ -104,12 +106,15 @@ class SlotRightsTest {
     }
 
     @Test
-    void givenSixteenConsumers_thenTheNextIsRefused() throws Exception {
+    void givenSixteenConsumersAndSlots_thenTheNextIsRefused() throws Exception {
         List<Connection> consumers = new ArrayList<>();
         while (consumers.size() < 16) {
             consumers.add(consumer(database.role));
+            run(consumers.getLast(), "CREATE_REPLICATION_SLOT s" + consumers.size() + " TEMPORARY LOGICAL pgoutput");
         }
         assertFails("53300", "one more", () -> consumer(database.role));
+        assertFails(
+                "54000", "one more slot", () -> run(consumers.getLast(), "CREATE_REPLICATION_SLOT s LOGICAL pgoutput"));
         for (Connection consumer : consumers) {
             consumer.close();
         }

@@ -68,6 +68,7 @@ final class HistorySimulation {
     private int timelines;
     private long commits;
     private boolean checkPlanned;
+    private boolean quiet;
 
     private HistorySimulation(long seed, Trace trace) {
         scheduler = new Scheduler(seed, trace);
@@ -107,6 +108,7 @@ final class HistorySimulation {
             scheduler.at(null, scheduler.between(0, busy), this::act);
         }
         runAll();
+        quiet = true;
         // A Pageserver repeats a snapshot until it succeeds. Without any manifest, no layer is ever deleted.
         databases().forEach(timeline -> directlyAfter(0, () -> snapshot(timeline)));
         long quietEnd = scheduler.now() + QUIET.toMillis() * Scheduler.MILLI;
@@ -429,6 +431,8 @@ final class HistorySimulation {
     private void removed(String key) {
         if (key.contains("/snapshots/")) {
             removed(key, HistoryVisited.MANIFESTS_DELETED);
+        } else if (key.contains("/snapshot-copies/") && !quiet && scheduler.chance(0.2)) {
+            databases().forEach(timeline -> directlyAfter(0, () -> readers.raceCollector(timeline, key)));
         } else if (key.contains("/layers/")) {
             removed(key, HistoryVisited.LAYERS_DELETED);
         } else if (key.contains("/wal/") && !key.endsWith(".history")) {

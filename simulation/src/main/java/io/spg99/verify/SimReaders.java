@@ -45,6 +45,7 @@ final class SimReaders {
             return;
         }
         Manifest manifest = store.read(names.get(scheduler.random().nextInt(names.size())));
+        scheduler.ownFiber().pause(scheduler.chance(0.5) ? 1 : scheduler.between(1, 25 * MINUTE));
         Optional<SnapshotHold> hold =
                 SnapshotHold.take(store, manifest, clock, scheduler.random().nextLong());
         if (hold.isEmpty()) {
@@ -65,6 +66,17 @@ final class SimReaders {
             }
         }
         hold.get().release();
+    }
+
+    /** A replica takes its hold after a collector has decided to delete that manifest. Call it outside a task. */
+    void raceCollector(SimTimeline timeline, String deletedCopy) throws IOException {
+        SnapshotStore store = new SnapshotStore(bucket, timeline.id());
+        String name = deletedCopy.substring(store.copies().length());
+        if (deletedCopy.startsWith(store.copies()) && bucket.has(store.manifests() + name)) {
+            Manifest manifest = store.read(name);
+            SnapshotHold.take(store, manifest, clock, scheduler.random().nextLong())
+                    .ifPresent(hold -> scheduler.at(null, 9 * MINUTE, () -> checkReplica(timeline, manifest, hold)));
+        }
     }
 
     private void checkReplica(SimTimeline timeline, Manifest manifest, SnapshotHold hold) {
@@ -91,7 +103,13 @@ final class SimReaders {
         } else if (scheduler.chance(0.25)) {
             coverage.count(HistoryVisited.SLOTS_DROPPED);
             timeline.slot = Optional.empty();
-            tasks.start("drop slot", () -> hold.release(end), succeeded -> {});
+            scheduler.at(
+                    null,
+                    scheduler.between(0, 10 * MINUTE),
+                    () -> tasks.start("drop slot", () -> hold.release(end), succeeded -> {}));
+            if (scheduler.chance(0.5)) {
+                create(timeline, hold, end);
+            }
         } else {
             coverage.count(HistoryVisited.SLOTS_ADVANCED);
             advance(

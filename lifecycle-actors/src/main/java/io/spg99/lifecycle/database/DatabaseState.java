@@ -288,9 +288,13 @@ public sealed interface DatabaseState extends LifecycleMessage {
                             .databaseId()
                             .equals(event.replacement().databaseId()))
                     .isPresent();
-            return with(timelines().replaced(event, left, fromParent)).with(draft -> {
-                draft.spec =
-                        specAfter(event.replacement()).withTimeline(event.base().timelineId());
+            DatabaseSpec after = specAfter(event.replacement());
+            Timelines next = timelines().replaced(event, left, fromParent);
+            boolean sameScript = after.preparation()
+                    .flatMap(Preparation::demanded)
+                    .equals(spec.preparation().flatMap(Preparation::demanded));
+            return with(sameScript ? next : next.masked(event.base().start())).with(draft -> {
+                draft.spec = after.withTimeline(event.base().timelineId());
                 draft.base = Optional.of(BaseMade.of(event.base().toBase(), event.at()));
                 draft.generation = event.lastGeneration();
                 draft.configured = 0;

@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * @param abandoned the ids of the timelines of failed restores and removed points, until their objects are deleted
  * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
  * @param points the restore points, in the order of their creation
+ * @param maskedFrom where the last reset begins that has added or changed the script which the parent requires
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Timelines(
@@ -47,7 +48,9 @@ public record Timelines(
         Optional<BroughtBack> broughtBackByBranch,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<RestorePoint> points) {
+        List<RestorePoint> points,
+
+        Optional<Lsn> maskedFrom) {
 
     static final Timelines INITIAL = new Timelines(
             TimelineBase.CREATION + 1,
@@ -90,7 +93,8 @@ public record Timelines(
                 former,
                 abandoned,
                 broughtBackByBranch,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     Timelines begun(TimelineBegun event) {
@@ -104,7 +108,8 @@ public record Timelines(
                 former,
                 abandoned,
                 event.broughtBack(),
-                points);
+                points,
+                maskedFrom);
     }
 
     Timelines restoring(RestoreStarted restore) {
@@ -118,7 +123,8 @@ public record Timelines(
                 former,
                 abandoned,
                 broughtBackByBranch,
-                points);
+                points,
+                maskedFrom);
     }
 
     Timelines restoreFailed() {
@@ -134,7 +140,8 @@ public record Timelines(
                 former,
                 all,
                 broughtBackByBranch,
-                points);
+                points,
+                maskedFrom);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -149,7 +156,8 @@ public record Timelines(
                 Stream.concat(former.stream(), Stream.of(left)).toList(),
                 abandoned,
                 Optional.empty(),
-                points);
+                points,
+                maskedFrom);
     }
 
     Timelines without(String timelineId) {
@@ -166,7 +174,23 @@ public record Timelines(
                 rest,
                 abandoned.stream().filter(id -> !id.equals(timelineId)).toList(),
                 broughtBackByBranch,
-                points);
+                points,
+                maskedFrom);
+    }
+
+    Timelines masked(Lsn from) {
+        return new Timelines(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                restoring,
+                former,
+                abandoned,
+                broughtBackByBranch,
+                points,
+                Optional.of(from));
     }
 
     Timelines withPoint(RestorePoint point) {
@@ -198,7 +222,8 @@ public record Timelines(
                 former,
                 toDelete,
                 broughtBackByBranch,
-                kept);
+                kept,
+                maskedFrom);
     }
 
     /** Returns the restore point with this name, unless it has expired. */

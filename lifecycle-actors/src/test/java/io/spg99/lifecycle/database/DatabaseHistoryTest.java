@@ -18,6 +18,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationReady;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
@@ -28,6 +30,7 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Preparation;
@@ -440,6 +443,44 @@ class DatabaseHistoryTest {
             world.timePasses(Duration.ofSeconds(5));
             return world.store.deleted.get() == 1;
         });
+    }
+
+    @Test
+    void givenABranchThatAResetHasMasked_thenOnlyLaterPointsAndMomentsAreRestored() {
+        Instant at = new MutableClock().instant();
+        Source own = Samples.SOURCE;
+        Copy parent =
+                new Copy(new Source("parent", "shop", own.base(), END, Optional.empty(), Optional.empty()), false);
+        StoredBase masked = StoredBase.of(Samples.RESTORED);
+        Replacement reset = new Replacement(Replacement.Kind.RESET, "parent", "shop", Optional.empty(), END, List.of());
+        World world = World.after(
+                KIT,
+                histories.services(0),
+                new DatabaseCreated(Samples.spec("db1").withFrom(parent), at),
+                BaseMade.of(new Base("image", Samples.BASE), at),
+                new TimelineCreated(at),
+                new DatabaseEvent.RestoreStarted(
+                        masked.timelineId(),
+                        parent.with(
+                                Optional.of(new Preparation(Optional.of("TRUNCATE person"), false, Optional.empty()))),
+                        at),
+                new TimelineReplaced(masked, 0, 1, END, 0, reset, Measures.NONE, at),
+                new TimelineCreated(at));
+
+        for (Source earlier : List.of(own, Samples.POINT.source().orElseThrow())) {
+            world.database.tell(new Database.Restore(new Copy(earlier, true), world.replies.getRef()));
+            assertTrue(world.replies
+                    .expectMessageClass(DatabaseReply.Conflict.class)
+                    .message()
+                    .contains("before the branch was masked"));
+        }
+
+        Source later =
+                new Source("db1", "app", masked, Samples.RESTORED.timeline().end(), Optional.empty(), Optional.empty());
+        world.database.tell(new Database.Restore(new Copy(later, true), world.replies.getRef()));
+        assertEquals(
+                masked.timelineId(),
+                histories.nextSeal().request().source().timeline().value());
     }
 
     /** Asks for a move, and returns its seal, which must wait until the writer's last WAL is in the archive. */

@@ -130,7 +130,9 @@ public final class Restoration {
     }
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
-        Optional<String> refusal = refusal(database).or(() -> PreparedResets.refusal(database.spec(), restore.from()));
+        Optional<String> refusal = refusal(database)
+                .or(() -> PreparedResets.refusal(database.spec(), restore.from()))
+                .or(() -> PreparedResets.unmasks(database, restore.from()));
         if (refusal.isPresent()) {
             return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
         }

@@ -116,6 +116,10 @@ class SchemaDiffIT {
         assertEquals(
                 "--- aging at " + before + "\n+++ aging\n@@ TABLE public.later @@\n+CREATE TABLE public.later (\n+);\n",
                 cli.run("db", "diff", cli.name("aging"), "--at", before).good().out());
+        cli.run("point", "create", cli.name("aging"), "v1", "--at", before).good();
+        assertEquals(
+                "--- aging at v1\n+++ aging\n@@ TABLE public.later @@\n+CREATE TABLE public.later (\n+);\n",
+                cli.run("db", "diff", cli.name("aging"), "--at", "v1").good().out());
 
         assertEquals("f", databases.query("aging", "SELECT has_table_privilege(session_user, 'ledger', 'SELECT')"));
         databases.awaitNoBranchOf("aging");

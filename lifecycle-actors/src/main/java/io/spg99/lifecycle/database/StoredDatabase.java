@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -16,11 +17,10 @@ import java.util.stream.Stream;
  * What the journal says about a database's storage, for a program that reads the journal without starting actors.
  *
  * @param base of the current timeline; empty while the database is being created
- * @param timelines the current one, and the former ones that its history still uses
+ * @param timelines the current one, the former ones that its history still uses, and those of restore points
  * @param knownEnd object storage should have the WAL at least up to here
  * @param contents what object storage should have of each timeline that has a base, the current one first
- * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores and
- *     of restore points
+ * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores
  */
 public record StoredDatabase(
         Optional<Base> base,
@@ -90,7 +90,12 @@ public record StoredDatabase(
                 .map(point -> stored(point.base().toBase(), point.limit(), point.limit()));
         return new StoredDatabase(
                 database.begin(),
-                Stream.concat(Stream.of(database.spec().timeline()), former).toList(),
+                Stream.of(
+                                Stream.of(database.spec().timeline()),
+                                former,
+                                database.timelines().points().stream().map(RestorePoint::timeline))
+                        .flatMap(ids -> ids)
+                        .toList(),
                 knownEnd,
                 database.lifecycle() == Lifecycle.DELETING,
                 Stream.concat(contents, points).toList(),
@@ -99,7 +104,6 @@ public record StoredDatabase(
 
     private static List<TimelineId> pending(Existing database) {
         List<String> ids = new ArrayList<>(database.timelines().abandoned());
-        database.timelines().points().forEach(point -> ids.add(point.timelineId()));
         database.timelines().restoring().ifPresent(restore -> {
             ids.add(restore.timelineId());
             ids.add(restore.from().source().base().timelineId());

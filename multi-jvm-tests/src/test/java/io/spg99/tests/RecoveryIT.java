@@ -109,7 +109,7 @@ class RecoveryIT {
             BucketRecovery.branch(dev, "asleep", "preview");
             branch = dev.api().get(DATABASES + "/preview/credentials").body();
             sql(dev, "preview", "UPDATE t SET x = 8");
-            create(dev, DATABASES + "/asleep/restore-points", "{\"name\":\"full\"}");
+            dev.api().post(DATABASES + "/asleep/restore-points", "{\"name\":\"full\"}");
             beforeDelete = Instant.now();
             sql(dev, "asleep", "DELETE FROM t");
             dev.api().stop("demo", "asleep");

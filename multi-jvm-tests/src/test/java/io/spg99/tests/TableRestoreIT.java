@@ -169,7 +169,10 @@ class TableRestoreIT {
                 DROP SCHEMA "Old one" CASCADE; ALTER TYPE colour RENAME VALUE 'red' TO 'pink';
                 ALTER DOMAIN price ADD CHECK (VALUE > 5)""");
 
-        JsonNode result = await("dropped", start("dropped", Map.of("table", name, "at", before)), "complete")
+        cli.run("point", "create", cli.name("dropped"), "intact", "--at", before)
+                .good();
+
+        JsonNode result = await("dropped", start("dropped", Map.of("table", name, "at", "intact")), "complete")
                 .get("result");
 
         assertEquals(

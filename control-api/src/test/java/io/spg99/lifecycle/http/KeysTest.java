@@ -69,6 +69,7 @@ class KeysTest {
                 .replace("{restore}", "1")
                 .replace("{node}", "db1")
                 .replace("{timeline}", "a".repeat(32))
+                .replace("{point}", "v1")
                 .replace("{query}", "1");
     }
 

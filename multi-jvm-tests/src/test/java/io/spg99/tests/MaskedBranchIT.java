@@ -112,6 +112,7 @@ class MaskedBranchIT {
 
     @Test
     void givenAMaskedBranch_whenItsOwnerSearchesByEveryRoute_thenThePlantedValueIsNowhere() throws Exception {
+        cli.run("point", "create", cli.name(PARENT), "unmasked").good();
         cli.run("db", "branch", cli.name(PARENT), "masked", "--prepare", file(MASK))
                 .good();
         JsonNode made = branches.settled("masked");
@@ -128,8 +129,15 @@ class MaskedBranchIT {
             assertEquals(0, FirstColumn.number(tester, "SELECT count(*) FROM pg_db_role_setting"));
         }
 
-        for (String field : List.of("branched_lsn", "branched_at")) {
-            String before = made.get(field).asText();
+        for (String before : List.of(
+                made.get("branched_lsn").asText(), made.get("branched_at").asText(), "unmasked")) {
+            assertEquals(
+                    400,
+                    dev.api()
+                            .post(
+                                    path + "/restore-points",
+                                    PreparedBranches.json(Map.of("name", "early", "at", before)))
+                            .status());
             assertEquals(
                     400,
                     dev.api()
@@ -152,7 +160,7 @@ class MaskedBranchIT {
         assertNoValue(failed);
         assertNoValue(branches.settled("masked"));
         assertEquals("2", branches.text("masked", "SELECT count(*) FROM ledger"));
-        branches.replace("masked", Map.of("from", Map.of()));
+        branches.replace("masked", Map.of("from", Map.of("at", "unmasked")));
         assertEquals("1", branches.text("masked", "SELECT count(*) FROM ledger"));
         assertMasked("masked");
 
@@ -208,7 +216,15 @@ class MaskedBranchIT {
         branches.execute(name, "GRANT analyst TO CURRENT_USER WITH INHERIT TRUE");
         SourceServer stock = SourceServer.shared(17);
         String dump = directory.resolve("masked.dump").toString();
-        cli.run(Map.of("SPG99_POSTGRES_BUILDS", stock.builds()), "db", "export", cli.name(name), dump)
+        cli.run("point", "create", cli.name(name), "exported").good();
+        cli.run(
+                        Map.of("SPG99_POSTGRES_BUILDS", stock.builds()),
+                        "db",
+                        "export",
+                        cli.name(name),
+                        dump,
+                        "--at",
+                        "exported")
                 .good();
         return Programs.run(
                 List.of(stock.program("pg_restore").toString(), "--file=-", dump), Map.of(), "", Limits.HANG);

@@ -41,10 +41,7 @@ final class RestorePointRoutes {
                 Route.of(HttpMethods.POST, all, this::create)
                         .needs(Permission.CAN_CREATE_DB)
                         .body(List.of(NAME, AT, EXPIRY)),
-                Route.of(
-                        HttpMethods.GET,
-                        one,
-                        request -> askOne(request, name -> new PointRequest.Show(Optional.of(name)))),
+                Route.of(HttpMethods.GET, one, this::show),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .needs(Permission.CAN_DELETE)
                         .body(List.of(EXPIRY)),
@@ -78,10 +75,14 @@ final class RestorePointRoutes {
                 });
     }
 
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return askOne(request, name -> new PointRequest.Show(Optional.of(name)));
+    }
+
     private CompletionStage<HttpResponse> change(ApiRequest request) {
         Optional<Instant> expiry = RetentionFields.expiry(request.body());
         if (expiry.isEmpty() && !request.body().isNull(EXPIRY)) {
-            throw ApiError.badField(EXPIRY, "field \"expires_at\" is missing: send a time, a duration or null");
+            return show(request);
         }
         return askOne(request, name -> new PointRequest.SetExpiry(name, expiry));
     }

@@ -86,7 +86,9 @@ class KeysTest {
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
                             .matches(".*(credentials|required-script|rotation|timelines|diff|table-restores).*");
-            assertEquals(looks ? 200 : 403, answer.status(), () -> request + " -> " + answer.body());
+            // The database has no restore point.
+            int allowed = route.pattern().endsWith("{point}") ? 404 : 200;
+            assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }
     }

@@ -66,7 +66,6 @@ class RestorePointRoutesTest {
         assertRefused(400, "not read like a time", API.send("POST", POINTS, json("{'name':'now'}")));
         assertRefused(400, "outside the history", API.send("POST", POINTS, json("{'name':'v1','at':'2020-01-01'}")));
         assertRefused(400, "in the future", API.send("POST", POINTS, json("{'name':'v1','expires_at':'2020-01-01'}")));
-        assertRefused(400, "is missing", API.send("PATCH", POINTS + "/v1", "{}"));
     }
 
     @Test

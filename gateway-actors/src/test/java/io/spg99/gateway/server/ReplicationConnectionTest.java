@@ -84,6 +84,11 @@ class ReplicationConnectionTest {
         Awaitility.await(sql).atMost(HANG).until(() -> query(admin, sql).equals("t"));
     }
 
+    /** Closes the socket without a message. PgJDBC's own close can fail after the Gateway has ended a stream. */
+    private static void discard(Connection consumer) throws SQLException {
+        consumer.abort(Runnable::run);
+    }
+
     private void awaitNoSlot() {
         awaitTrue("SELECT count(*) = 0 FROM pg_replication_slots");
     }
@@ -117,7 +122,7 @@ class ReplicationConnectionTest {
                     gateway.databases.told(LeaseCommand.Renew.class).getLast();
             assertEquals(1, renewal.connections() - renewal.idle());
 
-            consumer.abort(Runnable::run);
+            discard(consumer);
 
             awaitNoSlot();
         }
@@ -138,6 +143,7 @@ class ReplicationConnectionTest {
             LeaseCommand.Draining first =
                     gateway.databases.told(LeaseCommand.Draining.class).getFirst();
             assertEquals(0, first.running() + first.pinned());
+            discard(consumer);
         }
     }
 
@@ -150,6 +156,7 @@ class ReplicationConnectionTest {
 
             assertThrows(SQLException.class, () -> nextInsert(stream));
             awaitNoSlot();
+            discard(consumer);
         }
     }
 

@@ -125,7 +125,8 @@ class MaskedBranchIT {
                 branches.text(
                         "masked",
                         "SELECT most_common_vals FROM pg_stats WHERE tablename = 'person' AND attname = 'city'"));
-        try (Connection tester = DriverManager.getConnection(dev.jdbcUrl("masked"), "tester." + dev.user(), "pencil")) {
+        try (Connection tester =
+                DriverManager.getConnection(dev.jdbcUrl("masked"), "tester." + dev.user(), "set-by-the-script")) {
             assertEquals(0, FirstColumn.number(tester, "SELECT count(*) FROM pg_db_role_setting"));
         }
 
@@ -174,7 +175,9 @@ class MaskedBranchIT {
         }
         String log = Files.readString(dev.data().resolve("logs/spg99.log"));
         assertHas("SQLSTATE 22P02", log);
-        assertFalse(log.contains(PlantedValues.WORD) || log.contains("'pencil'"), "a row or the script is in the log");
+        assertFalse(
+                log.contains(PlantedValues.WORD) || log.contains("'set-by-the-script'"),
+                "a row or the script is in the log");
     }
 
     @Test

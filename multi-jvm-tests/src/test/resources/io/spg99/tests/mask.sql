@@ -13,4 +13,4 @@ COMMIT;
 TRUNCATE visit;
 VACUUM visit;
 SELECT lo_put(4711, 0, 'nothing');
-CREATE ROLE tester LOGIN PASSWORD 'pencil'
+CREATE ROLE tester LOGIN PASSWORD 'set-by-the-script'

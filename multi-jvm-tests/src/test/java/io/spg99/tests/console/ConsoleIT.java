@@ -175,6 +175,12 @@ class ConsoleIT {
 
         browser.click("button", "Turn on");
         browser.see("main", "There are no slots yet");
+        ApiClient.Answer created = api.post(
+                "/v2/tenants/demo/dbs/source/sql",
+                "{\"query\": \"SELECT pg_create_logical_replication_slot('feed', 'pgoutput')\"}");
+        assertEquals(200, created.status(), created::toString);
+        browser.see("main td", "feed");
+        browser.see("main td", "Not connected");
         browser.click("button", "Turn off");
         browser.see("dialog", "All slots are dropped");
         browser.click("dialog button", "Turn off");

@@ -40,7 +40,8 @@ final class ScratchDatabases implements AutoCloseable {
         add(name, "{\"from\": {\"database\": \"" + parent + "\"}}");
     }
 
-    private void add(String name, String body) {
+    /** @param body of the PUT request */
+    void add(String name, String body) {
         names.add(name);
         ApiClient.Answer answer = dev.api().call("PUT", path(name), body);
         assertEquals(201, answer.status(), answer::toString);

@@ -186,6 +186,22 @@ class TableRestoreIT {
     }
 
     @Test
+    void givenAPublicationOfAllTables_whenATableIsRestored_thenTheUserMustAllowIt() throws Exception {
+        databases.add("publishing", "{\"logical_replication\": true}");
+        String before = databases.execute(
+                "publishing", "CREATE TABLE sale AS SELECT 7 AS id; CREATE PUBLICATION everything FOR ALL TABLES");
+        String name = cli.name("publishing");
+
+        Cli.Outcome refused = cli.run("db", "restore", name, "--table", "sale", "--at", before);
+        assertEquals(1, refused.exitCode());
+        assertTrue(refused.err().contains("--allow-published permits"), refused::toString);
+
+        cli.run("db", "restore", name, "--table", "sale", "--at", before, "--allow-published")
+                .good();
+        assertEquals("7", databases.query("publishing", "SELECT id FROM sale_restored"));
+    }
+
+    @Test
     void givenARestoreThatFails_whenItHasEnded_thenNoTableAndNoBranchRemain() throws Exception {
         // The event trigger makes a restore wait after it has copied the rows.
         String before = databases.create("failing", """

@@ -352,6 +352,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     @Override
     public CompletionStage<Done> remove(String databaseId) {
         return sql.<Done>transaction(connection -> {
+                    Tenants.lockOwnerOf(connection, databaseId);
                     try (PreparedStatement delete = connection.prepareStatement(
                             "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id")) {
                         delete.setString(1, databaseId);

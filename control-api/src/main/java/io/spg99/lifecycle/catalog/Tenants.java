@@ -209,6 +209,15 @@ public final class Tenants {
         }
     }
 
+    /** Without this lock, the removals of a tenant's last two databases could each see the other, and keep the tenant. */
+    static void lockOwnerOf(Connection connection, String databaseId) throws SQLException {
+        try (PreparedStatement lock = connection.prepareStatement("SELECT FROM catalog.tenant"
+                + " WHERE id = (SELECT tenant_id FROM catalog.database WHERE id = ?) FOR NO KEY UPDATE")) {
+            lock.setString(1, databaseId);
+            lock.execute();
+        }
+    }
+
     private static List<String> databases(Connection connection, String tenantId) throws SQLException {
         try (PreparedStatement select =
                 connection.prepareStatement("SELECT id FROM catalog.database WHERE tenant_id = ?")) {

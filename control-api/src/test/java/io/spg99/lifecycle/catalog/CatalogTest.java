@@ -394,6 +394,22 @@ class CatalogTest {
     }
 
     @Test
+    void givenADeletedTenant_whenItsLastDatabasesAreRemovedAtOnce_thenItGoes() {
+        for (int round = 0; round < 20; round++) {
+            Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+            get(catalog.databases().add(spec(tenant, "one")));
+            get(catalog.databases().add(spec(tenant, "two")));
+
+            List<CompletionStage<Done>> removals = get(catalog.tenants().delete(tenant.id(), true)).stream()
+                    .map(catalog.databases()::remove)
+                    .toList();
+            removals.forEach(CatalogTest::get);
+
+            assertTrue(get(catalog.tenants().find("demo")).isEmpty(), "round " + round);
+        }
+    }
+
+    @Test
     void givenATenantWithDatabases_whenDeleted_thenItGoesWithTheLastOfThem() {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");

@@ -30,10 +30,10 @@ async function edit(database) {
     title: t('required_script'),
     action: t('save'),
     wide: true,
-    view: () => html`<label>SQL<textarea name="sql" rows="12" spellcheck="false" autofocus .defaultValue=${before.sql ?? ''}></textarea
+    view: () => html`<label>SQL<textarea name="prepare" rows="12" spellcheck="false" autofocus .defaultValue=${before.sql ?? ''}></textarea
       ><small>${t('required_script_hint')} ${outdatedText(before)}</small></label>`,
     work: async (form) => {
-      const sql = String(form.get('sql'));
+      const sql = String(form.get('prepare'));
       if (sql.trim()) {
         say(`${t('saved')} ${outdatedText(await put(path, { sql }))}`);
       } else {

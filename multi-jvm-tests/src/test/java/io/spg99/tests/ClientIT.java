@@ -177,6 +177,8 @@ class ClientIT {
         listed.remove("db cutover");
         // This needs pg_dump 17. ExportIT runs it.
         listed.remove("db export");
+        // This needs a client of its protocol. McpIT runs it.
+        listed.remove("mcp");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

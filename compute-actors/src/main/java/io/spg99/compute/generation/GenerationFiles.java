@@ -50,6 +50,19 @@ final class GenerationFiles {
                 spec.image(), spec.base(), spec.generation(), spec.profile().cacheLimitBytes(), clock);
     }
 
+    /** Lets a replica that has not started yet find the TLI of {@code lineage}. Blocks. */
+    void announceHistory(GenerationSpec spec, Recovery lineage) throws IOException {
+        walDirectory(spec, lineage, lineage.end()).announceHistory(PgControl.read(run.pgdata(spec)).timeline());
+        user.ownTree(run.pgWal(spec));
+    }
+
+    /** Gives a running replica, which has followed {@code known}, the WAL and the TLI of a later generation. Blocks. */
+    void extendHistory(GenerationSpec spec, int known, Lsn received, Recovery later) throws IOException {
+        // The segment in which a TLI begins gets a new name, so its file must be written from the beginning.
+        wal.fetch(spec, later, received.segmentStart(spec.base().segmentSize()), run.pgWal(spec));
+        walDirectory(spec, later, received).announceHistory(known);
+    }
+
     /** Switches a replica to a newer snapshot, if it has replayed one, and writes its status file. Blocks. */
     void advanceReplica(GenerationSpec spec, ReplicaSnapshot snapshot, Lsn published, Lsn replayed) throws IOException {
         snapshot.advance(run.pgdata(spec), published, replayed);

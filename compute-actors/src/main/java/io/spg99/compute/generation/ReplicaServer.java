@@ -32,9 +32,13 @@ public final class ReplicaServer {
     private volatile Optional<WalProvider.Following> wal = Optional.empty();
     private volatile Optional<PostgresProcess> process = Optional.empty();
 
-    /** @param writer the generation that the replica follows */
+    /** The last generation whose WAL the server gets. */
+private volatile int followed;
+
+/** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
         this.node = node;
+this.followed = writer.generation();
         // A replica has no number of its own, so this name keeps its directory and its cgroup apart from the writer's.
         String name = writer.databaseId() + "-" + id;
         writer.tenant().ifPresent(tenant -> LogNames.put(name, tenant, writer.databaseName()));
@@ -68,13 +72,15 @@ public final class ReplicaServer {
         Recovery from = new Recovery(known.history(), Lsn.max(known.end(), chosen.end()), known.sources());
         files.fetchWal(
                 spec, from, Prefetch.start(Runnable::run, () -> Estate.NONE), CompletableFuture.completedFuture(true));
-        wal = Optional.of(node.standbyLauncher().follow(spec, from));
+        files.announceHistory(spec, from);
+wal = Optional.of(node.standbyLauncher().follow(spec, from));
 
         Map<String, String> parameters = Map.of(
-                "max_standby_archive_delay",
+                "recovery_target_timeline", "latest",
+"max_standby_archive_delay",
                 maxStandbyDelay.toMillis() + "ms",
                 // A statement can wait for a lock of the writer while replay waits for that statement. PostgreSQL
-                // does not detect this deadlock. Nor is such a lock ever released if the writer was lost.
+                // does not detect this deadlock. 
                 "lock_timeout",
                 "5s",
                 // A hot standby needs as many as any writer whose WAL it replays.
@@ -102,9 +108,14 @@ public final class ReplicaServer {
         wal.ifPresent(stream -> stream.expect(end, sources));
     }
 
-    /** Ends the WAL stream. Blocks briefly. */
-    public void stopFollowing() {
-        wal.ifPresent(WalProvider.Following::stop);
+    /** Continues with the WAL of a later generation. Does nothing if the server follows that one already. Blocks. */
+    public void follow(Recovery later) throws IOException {
+        if (later.parent() > followed) {
+            Lsn received = wal.orElseThrow().stop();
+            node.files().extendHistory(spec, followed, received, later);
+            followed = later.parent();
+            wal = Optional.of(node.standbyLauncher().follow(spec, later));
+        }
     }
 
     /** Returns why the replica cannot go on, if that is so. */
@@ -139,7 +150,7 @@ public final class ReplicaServer {
     public void remove() throws IOException {
         kill();
         try {
-            stopFollowing();
+            wal.ifPresent(WalProvider.Following::stop);
         } finally {
             node.cleanup().remove(spec, false);
         }

@@ -3,6 +3,7 @@ package io.spg99.compute.replica;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.generation.BlockingStep;
 import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.generation.ReplicaServer;
 import io.spg99.compute.log.LogLine;
 import io.spg99.storage.safekeeper.WalSource;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * spawned                                  send Begun; start the server, and wait until it has caught up
  * started, then every 100 ms               ask the server how far it has replayed; send Replayed
  * Renew                                    extend the lease; maintain the snapshot; send Logged
- * Retire                                   the same, but take no more WAL
+ * Follow                                   continue with the WAL of that generation
  * the server, its WAL or its hold fails    send Failed; stop
  * Stop, the owner is gone, the lease ends  stop
  * </pre>
@@ -68,12 +69,10 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         }
     }
 
-    /** Takes the place of {@link Renew} for a replica that only finishes its transactions. */
-    public enum Retire implements Command, ComputeMessage {
-        INSTANCE
-    }
+    /** A later generation is the writer now. If this message is lost, the replica lags until it is replaced. */
+public record Follow(Recovery later) implements Command, ComputeMessage {}
 
-    public enum Stop implements Command, ComputeMessage {
+public enum Stop implements Command, ComputeMessage {
         INSTANCE
     }
 
@@ -85,7 +84,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
 
     private record Polled(Lsn replayed) implements Command {}
 
-    private enum Maintained implements Command {
+    private enum StepDone implements Command {
         INSTANCE
     }
 
@@ -94,7 +93,8 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     private enum Step {
         START,
         POLL,
-        MAINTAIN
+FOLLOW,
+MAINTAIN
     }
 
     private final ReplicaHost.Begin begin;
@@ -143,12 +143,12 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     private Behavior<Command> onCommand(Command command) {
         return switch (command) {
             case Renew renew -> onRenew(renew);
-            case Retire retire -> onRetire();
+            case Follow follow -> onFollow(follow.later());
             case Stop stop -> Behaviors.stopped();
             case Started started -> onStarted(started.address());
             case Poll poll -> onPoll();
             case Polled polled -> onPolled(polled.replayed());
-            case Maintained maintained -> this;
+            case StepDone done -> this;
             case StepFailed failed -> onStepFailed(failed);
         };
     }
@@ -176,33 +176,31 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     }
 
     private Behavior<Command> onRenew(Renew renew) {
-        server.expect(renew.end(), renew.sources());
-        Lsn position = replayed;
-        return extendLease(() -> {
-            server.renewHold();
-            server.advanceSnapshot(renew.snapshot(), position);
-            return Maintained.INSTANCE;
-        });
-    }
-
-    private Behavior<Command> onRetire() {
-        return extendLease(() -> {
-            server.stopFollowing();
-            server.renewHold();
-            return Maintained.INSTANCE;
-        });
-    }
-
-    private Behavior<Command> extendLease(Callable<Command> maintenance) {
         timers.startSingleTimer(Stop.INSTANCE, LEASE);
+        server.expect(renew.end(), renew.sources());
         forwardLog();
+        Lsn position = replayed;
         if (address.isPresent()) {
-            runUnlessRunning(Step.MAINTAIN, maintenance);
+            runUnlessRunning(Step.MAINTAIN, () -> {
+                server.renewHold();
+                server.advanceSnapshot(renew.snapshot(), position);
+                return StepDone.INSTANCE;
+            });
         }
         return this;
     }
 
-    /** The other steps are repeated. If they keep failing, the owner misses the reports, or the hold expires. */
+    private Behavior<Command> onFollow(Recovery later) {
+        if (address.isPresent()) {
+            runUnlessRunning(Step.FOLLOW, () -> {
+                server.follow(later);
+                return StepDone.INSTANCE;
+            });
+        }
+        return this;
+    }
+
+    /** If the other steps keep failing, the owner notices silence or lag, or the hold expires. */
     private Behavior<Command> onStepFailed(StepFailed failed) {
         if (failed.step() == Step.START) {
             return fail("the start failed: " + failed.reason());

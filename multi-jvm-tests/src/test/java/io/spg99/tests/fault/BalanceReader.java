@@ -16,7 +16,7 @@ final class BalanceReader implements AutoCloseable {
     /** The errors of a lost server, and of a wait for a lock of the writer. */
     private static final Set<String> RETRIED = Set.of("57P01", "57P02", "57P03", "08006", "08007", "55P03");
 
-    /** The transactions that have finished on a replica, by the generation that it follows. */
+    /** The transactions that have finished on a replica, by the generation for which it was started. */
     private final Map<Long, Integer> finished = new ConcurrentHashMap<>();
 
     private final CompletableFuture<Boolean> work;

@@ -20,7 +20,7 @@ final class ReadSession implements AutoCloseable {
     /**
      * One run of a replica's server.
      *
-     * @param generation the generation that it follows
+     * @param generation the generation for which it was started
      */
     record Server(Path directory, Path socket, long generation) {
 
@@ -69,13 +69,13 @@ final class ReadSession implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** Begins a transaction on a replica, with a snapshot that lasts until it ends. */
-    Server beginReport() {
+    /** Begins a transaction on a replica. */
+    Server begin(String isolation) {
         return eventually("a transaction on a replica")
                 .until(
                         () -> {
                             execute("ROLLBACK");
-                            execute("BEGIN ISOLATION LEVEL REPEATABLE READ");
+                            execute("BEGIN ISOLATION LEVEL " + isolation);
                             return server();
                         },
                         Optional::isPresent)

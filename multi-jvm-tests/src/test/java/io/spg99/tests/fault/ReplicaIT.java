@@ -161,7 +161,7 @@ class ReplicaIT {
         awaitNewSnapshot();
         try (ReadSession report = new ReadSession(database);
                 ReadSession other = new ReadSession(database)) {
-            Server server = report.beginReport();
+            Server server = report.begin("REPEATABLE READ");
             Path cold = server.directory()
                     .resolve("base/%d/%d"
                             .formatted(
@@ -196,6 +196,23 @@ class ReplicaIT {
             report.execute("COMMIT");
             awaitRemoved(server);
             assertEquals(100_000, report.number("SELECT sum(n) FROM cold"));
+        }
+    }
+
+    @Test
+    void givenATransactionOnAReplica_whenTheWriterIsReplacedTwice_thenItSeesTheCommitsOfTheNewWriters() throws Exception {
+        database.execute("CREATE TABLE counted (n int)");
+        try (ReadSession session = new ReadSession(database)) {
+            session.begin("READ COMMITTED");
+
+            killWriter();
+            database.execute("INSERT INTO counted VALUES (1)");
+            session.await("SELECT count(*) = 1 FROM counted");
+
+            database.scale("L2");
+            database.awaitProfile("L2");
+            database.execute("INSERT INTO counted VALUES (2)");
+            session.await("SELECT count(*) = 2 FROM counted");
         }
     }
 

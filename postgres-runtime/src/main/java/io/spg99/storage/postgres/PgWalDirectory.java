@@ -9,6 +9,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
@@ -138,8 +139,30 @@ public record PgWalDirectory(
      */
     public void writeHistories(int generation) throws IOException {
         writeHistory();
+        writeEmptyHistories(parent(), generation);
+    }
+
+    /**
+     * Lets a standby with {@code recovery_target_timeline = latest} find this lineage, also while it runs. PostgreSQL
+     * tries the numbers after {@code known} in turn, and reads the last history file that exists.
+     */
+    public void announceHistory(int known) throws IOException {
+        if (known >= parent()) {
+            return;
+        }
+        // The first file appears last and at once, so that PostgreSQL never stops at an empty or a partial one.
+        boolean isNext = known + 1 == parent();
+        if (!isNext) {
+            writeHistory();
+            writeEmptyHistories(known + 1, parent());
+        }
+        Path first = Files.writeString(directory.resolve("history.new"), isNext ? WalFiles.history(history) : "", StandardCharsets.US_ASCII);
+        Files.move(first, directory.resolve(WalFiles.historyName(known + 1)), StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private void writeEmptyHistories(int after, int generation) throws IOException {
         // The first writer after a restore may skip thousands of numbers, and a link is much cheaper than a file.
-        for (int first = parent() + 1; first < generation; first += MOST_LINKS) {
+        for (int first = after + 1; first < generation; first += MOST_LINKS) {
             Path empty = Files.createFile(directory.resolve(WalFiles.historyName(first)));
             for (int skipped = first + 1; skipped < Math.min(generation, first + MOST_LINKS); skipped++) {
                 Files.createLink(directory.resolve(WalFiles.historyName(skipped)), empty);

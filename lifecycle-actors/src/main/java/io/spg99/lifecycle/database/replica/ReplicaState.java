@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * What {@link Replicas} knows of one replica. A replica is starting until its first report, and then serves until it is
  * retired. A retired replica only finishes its transactions.
  *
- * @param writer  the generation that it follows
+ * @param writer  the generation for which it was started
  * @param agent   empty until its node has answered
  * @param heardAt the time of its last report, or else of its start
  */

@@ -43,7 +43,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * stop, a restore or a deletion. It persists nothing, and its replicas end with it.
  *
  * <p>Each message only updates what is known. {@link #reconcile} then applies these rules, and tells the Gateways and
- * the Database actor what has changed. A replica is outdated if it follows an earlier generation, gets no WAL, or runs
+ * the Database actor what has changed. A replica is outdated if it is of an earlier generation, gets no WAL, or runs
  * on a node that is being drained.
  *
  * <pre>
@@ -243,7 +243,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     private void onRenew() {
         Replica.Renew renew = new Replica.Renew(quorum.end(), facts.sources(), facts.snapshot());
         replicas.values()
-                .forEach(replica -> replica.tell(replica.retiredAt().isPresent() ? Replica.Retire.INSTANCE : renew));
+                .forEach(replica -> replica.tell(renew));
         quorum.forgetUpTo(those(replica -> replica.retiredAt().isEmpty()).stream()
                 .map(replica ->
                         replica.report().map(ReplicaEvent.Replayed::replayed).orElse(Lsn.ZERO))
@@ -345,7 +345,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
             pauseAfter("the Safekeepers have not confirmed the end of the WAL");
             return;
         }
-        for (int count = missing(); count > 0; count--) {
+        // Sessions on the old replicas may be waiting for a commit of this generation.
+those(replica -> replica.writer().generation() < confirmed.generation()).forEach(replica -> replica.tell(new Replica.Follow(from.get())));
+for (int count = missing(); count > 0; count--) {
             start(writer.get(), from.get());
         }
     }

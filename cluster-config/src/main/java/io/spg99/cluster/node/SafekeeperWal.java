@@ -30,7 +30,7 @@ record SafekeeperWal(TlsIdentity identity, ObjectStore objects) implements WalPr
         String name = "generation-" + spec.base().timeline() + "-" + spec.generation();
         WalFetch fetch = new WalFetch(spec.base().timeline(), identity, name);
         try (WalSegmentFiles files =
-                new WalSegmentFiles(pgWal, recovery.history(), spec.base().segmentSize())) {
+                WalSegmentFiles.forServer(pgWal, recovery.history(), spec.base().segmentSize())) {
             new WalArchive(objects, spec.base().timeline(), spec.base().segmentSize())
                     .fetch(fetch, recovery.sources(), recovery.history(), start, recovery.end(), files);
         }

@@ -111,7 +111,7 @@ final class WalFollow implements WalProvider.Following {
 
     private void run() {
         try (WalSegmentFiles files =
-                new WalSegmentFiles(pgWal, recovery.history(), spec.base().segmentSize())) {
+                WalSegmentFiles.forServer(pgWal, recovery.history(), spec.base().segmentSize())) {
             while (!isStopped()) {
                 round(files);
                 if (stopped.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {

@@ -52,8 +52,8 @@ final class GenerationFiles {
 
     /** Lets a replica that has not started yet find the TLI of {@code lineage}. Blocks. */
     void announceHistory(GenerationSpec spec, Recovery lineage) throws IOException {
-        walDirectory(spec, lineage, lineage.end()).announceHistory(PgControl.read(run.pgdata(spec)).timeline());
-        user.ownTree(run.pgWal(spec));
+        walDirectory(spec, lineage, lineage.end())
+                .announceHistory(PgControl.read(run.pgdata(spec)).timeline());
     }
 
     /** Gives a running replica, which has followed {@code known}, the WAL and the TLI of a later generation. Blocks. */

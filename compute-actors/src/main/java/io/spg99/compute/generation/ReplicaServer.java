@@ -33,12 +33,12 @@ public final class ReplicaServer {
     private volatile Optional<PostgresProcess> process = Optional.empty();
 
     /** The last generation whose WAL the server gets. */
-private volatile int followed;
+    private volatile int followed;
 
-/** @param writer the generation that is running */
+    /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
         this.node = node;
-this.followed = writer.generation();
+        this.followed = writer.generation();
         // A replica has no number of its own, so this name keeps its directory and its cgroup apart from the writer's.
         String name = writer.databaseId() + "-" + id;
         writer.tenant().ifPresent(tenant -> LogNames.put(name, tenant, writer.databaseName()));
@@ -73,14 +73,15 @@ this.followed = writer.generation();
         files.fetchWal(
                 spec, from, Prefetch.start(Runnable::run, () -> Estate.NONE), CompletableFuture.completedFuture(true));
         files.announceHistory(spec, from);
-wal = Optional.of(node.standbyLauncher().follow(spec, from));
+        wal = Optional.of(node.standbyLauncher().follow(spec, from));
 
         Map<String, String> parameters = Map.of(
-                "recovery_target_timeline", "latest",
-"max_standby_archive_delay",
+                "recovery_target_timeline",
+                "latest",
+                "max_standby_archive_delay",
                 maxStandbyDelay.toMillis() + "ms",
                 // A statement can wait for a lock of the writer while replay waits for that statement. PostgreSQL
-                // does not detect this deadlock. 
+                // does not detect this deadlock.
                 "lock_timeout",
                 "5s",
                 // A hot standby needs as many as any writer whose WAL it replays.

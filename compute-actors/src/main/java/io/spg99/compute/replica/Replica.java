@@ -70,9 +70,9 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     }
 
     /** A later generation is the writer now. If this message is lost, the replica lags until it is replaced. */
-public record Follow(Recovery later) implements Command, ComputeMessage {}
+    public record Follow(Recovery later) implements Command, ComputeMessage {}
 
-public enum Stop implements Command, ComputeMessage {
+    public enum Stop implements Command, ComputeMessage {
         INSTANCE
     }
 
@@ -93,8 +93,8 @@ public enum Stop implements Command, ComputeMessage {
     private enum Step {
         START,
         POLL,
-FOLLOW,
-MAINTAIN
+        FOLLOW,
+        MAINTAIN
     }
 
     private final ReplicaHost.Begin begin;

@@ -116,7 +116,9 @@ public class GenerationMessagesTest {
                 new ReplicaEvent.Logged("r1", List.of(new LogLine(Instant.EPOCH, "ERROR", "25006", 7, "refused"))),
                 new ReplicaEvent.Failed("r1", "the disk is full"));
         for (ComputeMessage command : List.of(
-                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO), new Replica.Follow(RECOVERY), Replica.Stop.INSTANCE)) {
+                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO),
+                new Replica.Follow(RECOVERY),
+                Replica.Stop.INSTANCE)) {
             assertEquals(command, copy(command));
         }
     }

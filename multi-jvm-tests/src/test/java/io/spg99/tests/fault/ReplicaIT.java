@@ -200,7 +200,8 @@ class ReplicaIT {
     }
 
     @Test
-    void givenATransactionOnAReplica_whenTheWriterIsReplacedTwice_thenItSeesTheCommitsOfTheNewWriters() throws Exception {
+    void givenATransactionOnAReplica_whenTheWriterIsReplacedTwice_thenItSeesTheCommitsOfTheNewWriters()
+            throws Exception {
         database.execute("CREATE TABLE counted (n int)");
         try (ReadSession session = new ReadSession(database)) {
             session.begin("READ COMMITTED");

@@ -30,6 +30,16 @@ public final class FileTree {
     private FileTree() {}
 
     /**
+     * Writes a file that a running PostgreSQL can read from the moment it exists, whatever the umask. Only its
+     * directory keeps other users out.
+     */
+    public static Path writeReadable(Path file, byte[] content) throws IOException {
+        Path unfinished = Files.write(file.resolveSibling("new-" + file.getFileName()), content);
+        Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString("rw-r--r--"));
+        return Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /**
      * Makes a directory, with its parents, that PostgreSQL's user may enter, whatever the umask. What is there already stays as it is.
      *
      * @return {@code directory}

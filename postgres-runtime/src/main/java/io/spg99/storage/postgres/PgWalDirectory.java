@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
@@ -150,22 +150,22 @@ public record PgWalDirectory(
         if (known >= parent()) {
             return;
         }
-        // The first file appears last and at once, so that PostgreSQL never stops at an empty or a partial one.
-        boolean isNext = known + 1 == parent();
-        if (!isNext) {
-            writeHistory();
-            writeEmptyHistories(known + 1, parent());
-        }
-        Path first = Files.writeString(directory.resolve("history.new"), isNext ? WalFiles.history(history) : "", StandardCharsets.US_ASCII);
-        Files.move(first, directory.resolve(WalFiles.historyName(known + 1)), StandardCopyOption.ATOMIC_MOVE);
+        FileTree.writeReadable(historyFile(parent()), WalFiles.history(history).getBytes(StandardCharsets.US_ASCII));
+        // The first file appears last, so that PostgreSQL never stops at an empty one.
+        writeEmptyHistories(known + 1, parent());
+        writeEmptyHistories(known, Math.min(known + 2, parent()));
+    }
+
+    private Path historyFile(int generation) {
+        return directory.resolve(WalFiles.historyName(generation));
     }
 
     private void writeEmptyHistories(int after, int generation) throws IOException {
         // The first writer after a restore may skip thousands of numbers, and a link is much cheaper than a file.
         for (int first = after + 1; first < generation; first += MOST_LINKS) {
-            Path empty = Files.createFile(directory.resolve(WalFiles.historyName(first)));
+            Path empty = FileTree.writeReadable(historyFile(first), new byte[0]);
             for (int skipped = first + 1; skipped < Math.min(generation, first + MOST_LINKS); skipped++) {
-                Files.createLink(directory.resolve(WalFiles.historyName(skipped)), empty);
+                Files.createLink(historyFile(skipped), empty);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.spg99.storage.safekeeper;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.Closeable;
@@ -7,6 +8,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,7 @@ public final class WalSegmentFiles implements WalSink, Closeable {
     private final Path directory;
     private final WalHistory history;
     private final int segmentSize;
+    private boolean readable;
     private long open = -1;
     private @Nullable FileChannel channel;
 
@@ -30,6 +33,13 @@ public final class WalSegmentFiles implements WalSink, Closeable {
         this.directory = directory;
         this.history = history;
         this.segmentSize = segmentSize;
+    }
+
+    /** For the {@code pg_wal} of a server that may be running already, and as another user. */
+    public static WalSegmentFiles forServer(Path pgWal, WalHistory history, int segmentSize) {
+        WalSegmentFiles files = new WalSegmentFiles(pgWal, history, segmentSize);
+        files.readable = true;
+        return files;
     }
 
     @Override
@@ -76,6 +86,9 @@ public final class WalSegmentFiles implements WalSink, Closeable {
         FileChannel file = channel;
         if (file == null || open != segment) {
             close();
+            if (readable && !Files.exists(path(segment))) {
+                FileTree.writeReadable(path(segment), new byte[0]);
+            }
             file = FileChannel.open(path(segment), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             channel = file;
             open = segment;

@@ -242,8 +242,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
 
     private void onRenew() {
         Replica.Renew renew = new Replica.Renew(quorum.end(), facts.sources(), facts.snapshot());
-        replicas.values()
-                .forEach(replica -> replica.tell(renew));
+        replicas.values().forEach(replica -> replica.tell(renew));
         quorum.forgetUpTo(those(replica -> replica.retiredAt().isEmpty()).stream()
                 .map(replica ->
                         replica.report().map(ReplicaEvent.Replayed::replayed).orElse(Lsn.ZERO))
@@ -346,8 +345,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
             return;
         }
         // Sessions on the old replicas may be waiting for a commit of this generation.
-those(replica -> replica.writer().generation() < confirmed.generation()).forEach(replica -> replica.tell(new Replica.Follow(from.get())));
-for (int count = missing(); count > 0; count--) {
+        those(replica -> replica.writer().generation() < confirmed.generation())
+                .forEach(replica -> replica.tell(new Replica.Follow(from.get())));
+        for (int count = missing(); count > 0; count--) {
             start(writer.get(), from.get());
         }
     }

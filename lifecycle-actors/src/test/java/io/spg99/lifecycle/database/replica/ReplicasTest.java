@@ -184,7 +184,7 @@ class ReplicasTest {
         replicas.tell(facts(1, 3));
         Agent next = expectStart();
         assertEquals(3, next.begin().from().parent());
-old.commands().expectMessage(new Replica.Follow(next.begin().from()));
+        old.commands().expectMessage(new Replica.Follow(next.begin().from()));
         assertEquals(List.of(old.id()), usable(ask(1)));
 
         next.report();

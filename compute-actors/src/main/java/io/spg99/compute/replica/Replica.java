@@ -51,7 +51,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     /** The owner renews every second. The lease ends a replica whose Begun or Stop was lost between nodes. */
     private static final Duration LEASE = Duration.ofSeconds(30);
 
-    /** A slow or frozen replica must not take the threads that writers need. Each replica uses three at most. */
+    /** A slow or frozen replica must not take the threads that writers need. Each replica uses four at most. */
     private static final Executor STEP_THREADS = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("replica-", 1).daemon().factory());
 

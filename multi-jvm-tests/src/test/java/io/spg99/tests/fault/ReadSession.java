@@ -26,7 +26,7 @@ final class ReadSession implements AutoCloseable {
 
         /** Connects as superuser, without the Gateway. */
         Connection connect(String database) throws SQLException {
-            return AgentSession.open(socket, database, "-c lock_timeout=5s");
+            return AgentSession.open(socket, database, "-c lock_timeout=5s -c search_path=public");
         }
     }
 

@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -210,10 +211,13 @@ class ReplicaIT {
             database.execute("INSERT INTO counted VALUES (1)");
             session.await("SELECT count(*) = 1 FROM counted");
 
-            database.scale("L2");
-            database.awaitProfile("L2");
+            // The next writer has other settings, of which a hot standby must have at least as much.
+            long generation = database.generation();
+            change("{\"logical_replication\":true}");
+            database.awaitReadyAfter(generation);
             database.execute("INSERT INTO counted VALUES (2)");
             session.await("SELECT count(*) = 2 FROM counted");
+            assertTrue(awaitReplica().generation() > generation);
         }
     }
 
@@ -221,14 +225,16 @@ class ReplicaIT {
     void givenTwoStoppedSafekeepers_whenACommitWaits_thenNoReplicaSeesIt() throws Exception {
         database.execute("CREATE TABLE waiting (n int)");
         database.awaitAllFollow();
-        try (ReadSession session = new ReadSession(database)) {
-            session.awaitReplica(any -> true);
+        try (ReadSession session = new ReadSession(database);
+                Connection writer = database.connect();
+                Statement insert = writer.createStatement()) {
+            session.begin("READ COMMITTED");
             // The replica streams from the first Safekeeper, which gets the commit.
             platform.safekeeper("sk2").freeze();
             platform.safekeeper("sk3").freeze();
             CompletableFuture<Long> commit = Blocking.run(
                     task -> Thread.ofPlatform().daemon().start(task),
-                    () -> database.number("INSERT INTO waiting VALUES (1) RETURNING n"));
+                    () -> insert.executeLargeUpdate("INSERT INTO waiting VALUES (1)"));
             eventually("the commit waits").until(() -> database.agent().number(TestDatabase.WAITING) == 1);
             database.awaitFollows("sk1");
 

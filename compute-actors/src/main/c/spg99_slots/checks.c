@@ -50,13 +50,13 @@ check_slot_name(const char *name)
 }
 
 void
-check_number_of_slots(void)
+check_number_of_slots(int coming)
 {
     int slots;
     int active;
 
     ReplicationSlotsCountDBSlots(MyDatabaseId, &slots, &active);
-    if (slots > MAX_SLOTS && errstart(ERROR, NULL))
+    if (slots + coming > MAX_SLOTS && errstart(ERROR, NULL))
     {
         errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED);
         errmsg_internal("a database can have at most %d logical replication slots", MAX_SLOTS);

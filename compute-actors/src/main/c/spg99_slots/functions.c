@@ -48,13 +48,10 @@ static Datum
 create(FunctionCallInfo call, PGFunction original)
 {
     check_plugin(name_at(call, 1));
+    check_number_of_slots(1);
     return change(call, original);
 }
 
-/*
- * Advancing reads WAL without a plugin, and may pass the quorum position. The commit that stores the slot comes later
- * in the WAL, so the quorum has the new position when the function returns.
- */
 static Datum
 change_with_wal(FunctionCallInfo call, PGFunction original)
 {
@@ -67,11 +64,28 @@ change_with_wal(FunctionCallInfo call, PGFunction original)
     return change(call, original);
 }
 
+/* Advancing reads WAL without a plugin, so nothing else keeps the slot from passing the quorum position. */
+static Datum
+advance(FunctionCallInfo call, PGFunction original)
+{
+    XLogRecPtr wanted = call->args[1].value;
+    XLogRecPtr flushed = GetFlushRecPtr(NULL);
+    Datum result;
+
+    call->args[1].value = wanted < flushed ? wanted : flushed;
+    await_quorum(call->args[1].value);
+    result = change_with_wal(call, original);
+    /* The executor passes a constant argument only once for all rows. */
+    call->args[1].value = wanted;
+    return result;
+}
+
 /* The agent needs the source's snapshot file to store the copy. That file comes with the older WAL. */
 static Datum
 copy(FunctionCallInfo call, PGFunction original)
 {
     check_slot_name(name_at(call, 1));
+    check_number_of_slots(1);
     return change_with_wal(call, original);
 }
 
@@ -94,7 +108,7 @@ static struct
                  {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME, copy, NULL},
                  {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL, copy, NULL},
                  {F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME, copy_with_plugin, NULL},
-                 {F_PG_REPLICATION_SLOT_ADVANCE, change_with_wal, NULL},
+                 {F_PG_REPLICATION_SLOT_ADVANCE, advance, NULL},
                  {F_PG_DROP_REPLICATION_SLOT, change, NULL},
                  {F_PG_LOGICAL_SLOT_GET_CHANGES, consume, NULL},
                  {F_PG_LOGICAL_SLOT_GET_BINARY_CHANGES, consume, NULL}};
@@ -108,8 +122,9 @@ call_checked(FunctionCallInfo call)
     {
         if (functions[i].oid != call->flinfo->fn_oid)
             continue;
-        if (GetAuthenticatedUserId() == BOOTSTRAP_SUPERUSERID)
-            return functions[i].original(call); /* The agent would wait for itself. */
+        /* The agent would wait for itself. Autovacuum has the same login, but evaluates expressions as a table's owner. */
+        if (GetAuthenticatedUserId() == BOOTSTRAP_SUPERUSERID && superuser())
+            return functions[i].original(call);
         CheckSlotPermissions();
         /* PostgreSQL allows it, but a session that was promised to be read-only must not lose a consumer's changes. */
         PreventCommandIfReadOnly(psprintf("%s()", get_func_name(functions[i].oid)));

@@ -63,7 +63,7 @@ start(LogicalDecodingContext *context, OutputPluginOptions *options, bool create
     if (am_db_walsender && is_safekeeper(GetConfigOption("application_name", false, false)))
         refuse("replicate under the name of a Safekeeper", "Choose another application_name or subscription name.");
     if (creates_slot)
-        check_number_of_slots();
+        check_number_of_slots(0);
     was_two_phase = MyReplicationSlot->data.two_phase;
     read_page = context->reader->routine.page_read;
     context->reader->routine.page_read = read_up_to_quorum;

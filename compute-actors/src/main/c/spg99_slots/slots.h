@@ -34,8 +34,11 @@ void refuse_physical(void);
 void check_slot_name(const char *name);
 void check_plugin(const char *name);
 
-/* Call it while the new slot exists, so that concurrent sessions count each other's slots. */
-void check_number_of_slots(void);
+/*
+ * The plugin calls it while the new slot exists, so that concurrent sessions count each other's slots. SQL functions
+ * also call it in advance, because a refused slot stays if PL/pgSQL catches the error.
+ */
+void check_number_of_slots(int coming);
 
 /*** waits.c ***/
 

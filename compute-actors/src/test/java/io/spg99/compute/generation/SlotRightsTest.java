@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.testing.TestClients;
+import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -85,6 +86,22 @@ class SlotRightsTest {
         }
     }
 
+    /** The agent's ANALYZE has the identities of autovacuum: the superuser's login, and the owner as current user. */
+    @Test
+    void givenAnExpressionThatDropsTheKeeper_whenThePlatformAnalyzes_thenItIsRefused() throws Exception {
+        try (Connection owner = database.connect(writer);
+                Connection agent = AgentSession.open(writer.socket().orElseThrow(), database.name, "")) {
+            run(owner, """
+                    CREATE FUNCTION drops(int) RETURNS text IMMUTABLE LANGUAGE plpgsql
+                        AS $$ BEGIN RETURN pg_drop_replication_slot('spg99_keeper')::text; END $$;
+                    CREATE TABLE t AS SELECT 1 AS n; CREATE STATISTICS s ON (drops(n)) FROM t""");
+
+            assertFails("42501", "ANALYZE", () -> run(agent, "ANALYZE public.t"));
+
+            assertEquals("spg99_keeper spg99_quorum", ask(owner, SLOTS));
+        }
+    }
+
     @Test
     void givenTheOwner_thenItPublishesEverything_andDecidesWhoMayConsume() throws Exception {
         try (Connection owner = database.connect(writer)) {
@@ -115,6 +132,12 @@ class SlotRightsTest {
         assertFails("53300", "one more", () -> consumer(database.role));
         assertFails(
                 "54000", "one more slot", () -> run(consumers.getLast(), "CREATE_REPLICATION_SLOT s LOGICAL pgoutput"));
+        run(consumers.getFirst(), """
+                DO $$ BEGIN FOR i IN 1..4 LOOP
+                    BEGIN PERFORM pg_create_logical_replication_slot('more' || i, 'pgoutput', true);
+                    EXCEPTION WHEN program_limit_exceeded THEN NULL; END;
+                END LOOP; END $$""");
+        assertEquals("16", ask(consumers.getFirst(), "SELECT count(plugin) FROM pg_replication_slots"));
         for (Connection consumer : consumers) {
             consumer.close();
         }

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
@@ -43,6 +44,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -186,6 +188,16 @@ public sealed interface DatabaseState extends LifecycleMessage {
 
         private Existing to(Lifecycle next) {
             return with(draft -> draft.lifecycle = next);
+        }
+
+        private Existing tuned(Tunables tunables) {
+            // A writer that was lost before it became ready may have stored slots, which the next one must remove.
+            boolean mayHaveSlots =
+                    spec.tunables().readers().logicalReplication() && !GenerationSpec.isLogical(configured);
+            return with(draft -> {
+                draft.spec = spec.with(tunables);
+                draft.configured = mayHaveSlots ? 0 : configured;
+            });
         }
 
         private Existing withSpec(DatabaseSpec changed) {
@@ -421,7 +433,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case DatabaseCreated e -> database;
             case BaseMade e -> database.withBase(e);
             case TimelineCreated e -> database;
-            case TunablesChanged e -> database.withSpec(database.spec().with(e.tunables()));
+            case TunablesChanged e -> database.tuned(e.tunables());
             case GenerationStarting e -> database.starting(e.generation());
             case ProfileChosen e -> database.chosen(e.profile(), e.reason());
             case SizeChanged e ->

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Readers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -191,6 +192,21 @@ class LifecycleTest {
         assertEquals(Optional.of("killed"), lost.lastError());
         assertEquals(Optional.empty(), lost.writer());
         assertEquals(Optional.of(Samples.AT), lost.lastUsed());
+    }
+
+    @Test
+    void givenLogicalReplicationWithoutAReadyWriter_whenItIsTurnedOff_thenTheNextWriterIsConfigured() {
+        DatabaseState ready = DatabaseState.transition(
+                in(Lifecycle.BOOTING),
+                new DatabaseEvent.GenerationReady(2, Samples.WRITER, 1, Optional.empty(), Samples.AT));
+        Existing on = (Existing) DatabaseState.transition(
+                ready, new DatabaseEvent.TunablesChanged(Samples.TUNABLES.with(new Readers(true, 0)), Samples.AT));
+
+        Existing off = (Existing)
+                DatabaseState.transition(on, new DatabaseEvent.TunablesChanged(Samples.TUNABLES, Samples.AT));
+
+        assertEquals(1, on.configured());
+        assertEquals(0, off.configured());
     }
 
     /** Write the diagram anew with {@code -Dspg99.write=true}. */

@@ -138,9 +138,6 @@ final class SqlBody {
         if (flag(READ_ONLY)) {
             settings.put("default_transaction_read_only", "on");
         }
-        if (flag(REPLICA)) {
-            settings.put("spg99.read", "replica");
-        }
         if (body.hasNonNull(MIN_LSN)) {
             String lsn = body.path(MIN_LSN).asText().strip();
             if (!lsn.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}")) {
@@ -149,7 +146,7 @@ final class SqlBody {
             }
             settings.put("spg99.min_lsn", lsn);
         }
-        return login.with(settings);
+        return (flag(REPLICA) ? login.onReplica() : login).with(settings);
     }
 
     private boolean flag(String field) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sql;
 
+import io.spg99.gateway.login.TenantDirectory;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -23,6 +24,13 @@ public record SqlLogin(String user, String password, String database, Map<String
         Map<String, String> more = new LinkedHashMap<>(settings);
         more.putAll(added);
         return new SqlLogin(user, password, database, more);
+    }
+
+    /** An older Gateway refuses this name, whereas it would pass the setting spg99.read on to the writer. */
+    public SqlLogin onReplica() {
+        return database.endsWith(TenantDirectory.READ_SUFFIX)
+                ? this
+                : new SqlLogin(user, password, database + TenantDirectory.READ_SUFFIX, settings);
     }
 
     Map<String, String> startup() {

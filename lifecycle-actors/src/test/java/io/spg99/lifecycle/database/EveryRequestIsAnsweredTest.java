@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.quorum.QuorumCommand;
@@ -258,6 +259,7 @@ class EveryRequestIsAnsweredTest {
                 Map.entry(Tunables.class, Samples.TUNABLES),
                 Map.entry(Profile.class, Profile.L2),
                 Map.entry(Moment.class, Moment.NOW),
+                Map.entry(PointRequest.class, new PointRequest.Create("before", Samples.SOURCE, Optional.empty())),
                 Map.entry(Copy.class, new Copy(Samples.SOURCE, false)),
                 Map.entry(Optional.class, Optional.empty()),
                 Map.entry(int.class, 10),

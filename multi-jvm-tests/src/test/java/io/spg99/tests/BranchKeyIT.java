@@ -248,6 +248,36 @@ class BranchKeyIT {
         assertWrongPassword("main", "app." + user, "own");
     }
 
+    @Test
+    void givenABranchThatIsNamedLikeAnId_thenTheIdStillMeansItsOwnDatabase() {
+        // Only an ID that begins with a letter is a valid name.
+        String id = "0";
+        for (int i = 0; Character.isDigit(id.charAt(0)); i++) {
+            id = expect(201, admin, "PUT", dbs + "/other" + i, "{}").path("id").asText();
+        }
+
+        expect(201, client(newKey("ci")), "POST", dbs, "{'name':'" + id + "','from':{'database':'main'}}");
+
+        assertEquals(id, admin.database(tenant, id).path("id").asText());
+    }
+
+    @Test
+    void givenNewLimitsOfTheParent_whenTheKeyResetsItsBranch_thenTheAddressesApplyAndTheScriptRunsAsTheOwner()
+            throws SQLException {
+        ApiClient ci = client(newKey("ci"));
+        branch(ci, "pr-1", FROM_MAIN);
+        asOwner("main", "CREATE ROLE weak; GRANT weak TO CURRENT_USER; ALTER ROLE CURRENT_USER SET role = weak");
+        require("masked");
+        JsonNode parent = expect(200, admin, "PATCH", dbs + "/main", "{'allowed_addresses':['127.0.0.0/8']}");
+
+        reset(ci, "pr-1", RESET);
+
+        JsonNode branch = admin.database(tenant, "pr-1");
+        assertEquals(1, branch.path("allowed_addresses").size());
+        assertEquals(parent.path("allowed_addresses"), branch.path("allowed_addresses"));
+        assertTrue(branch.hasNonNull("prepared"), branch::toString);
+    }
+
     private String newKey(String name) {
         String body = "{'name':'%s','tenant':'%s','database':'main'}".formatted(name, tenant);
         return expect(201, admin, "POST", "/v2/keys", body).path("secret").asText();

@@ -192,11 +192,11 @@ public final class DatabaseRows implements DatabaseCatalog {
         });
     }
 
-    /** By name, or else by id. */
+    /** The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id. */
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(
-                    SELECT + "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.name = ?) DESC LIMIT 1")) {
+                    SELECT + "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1")) {
                 select.setString(1, tenantId);
                 select.setString(2, nameOrId);
                 select.setString(3, nameOrId);

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 
 /**
  * What a branch key may do on the routes that admit it, and what may be copied into its branches. Other keys pass the
@@ -119,8 +120,13 @@ final class BranchKeyRules {
             Catalog catalog, ApiKey key, DatabaseRow target, DatabaseRow source, FromField from) {
         String targetId = target.spec().databaseId();
         String sourceId = source.spec().databaseId();
-        if (key.isBranchKey() || sourceId.equals(targetId)) {
+        if (sourceId.equals(targetId)) {
             return forBranch(catalog, key, source, from);
+        }
+        if (key.isBranchKey()) {
+            return forBranch(catalog, key, source, from)
+                    .thenCompose(checked ->
+                            inheritAddresses(catalog, sourceId, targetId).thenApply(done -> checked));
         }
         return catalog.keyBranches().find(targetId).thenCompose(branch -> {
             if (branch.isEmpty()) {
@@ -132,6 +138,15 @@ final class BranchKeyRules {
             }
             return withRequiredScript(catalog, source, from);
         });
+    }
+
+    /** A branch from before the parent's list would otherwise show the parent's present rows to any address. */
+    private static CompletionStage<Done> inheritAddresses(Catalog catalog, String parentId, String branchId) {
+        return catalog.allowedAddresses()
+                .of(parentId)
+                .thenCompose(allowed -> allowed.isEmpty()
+                        ? CompletableFuture.completedStage(Done.getInstance())
+                        : catalog.allowedAddresses().set(branchId, allowed));
     }
 
     private static CompletionStage<FromField> withRequiredScript(Catalog catalog, DatabaseRow parent, FromField from) {

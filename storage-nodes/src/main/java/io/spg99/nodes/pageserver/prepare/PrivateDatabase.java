@@ -58,7 +58,7 @@ final class PrivateDatabase implements AutoCloseable {
                 CREATE ROLE %1$s LOGIN IN ROLE pg_maintain, pg_read_all_data;
                 ALTER ROLE %1$s SET event_triggers = off;
                 GRANT CONNECT ON DATABASE "%2$s" TO %1$s""".formatted(MAINTAINER, name.replace("\"", "\"\"")));
-        runAs(MAINTAINER, "-c role=none -c search_path=pg_catalog -c vacuum_cost_delay=0", work);
+        runAs(MAINTAINER, "-c search_path=pg_catalog -c vacuum_cost_delay=0", work);
         execute("DROP OWNED BY %1$s; DROP ROLE %1$s".formatted(MAINTAINER));
     }
 

@@ -28,7 +28,7 @@ final class TenantSession implements AutoCloseable {
     /** These override what is stored for the parent's applications. The preparation has a time limit of its own. */
     private static final String OPTIONS = "-c statement_timeout=0 -c transaction_timeout=0 -c idle_session_timeout=0"
             + " -c idle_in_transaction_session_timeout=0 -c default_transaction_read_only=off -c exit_on_error=off"
-            + " -c local_preload_libraries= -c standard_conforming_strings=on -c client_encoding=UTF8 ";
+            + " -c role=none -c local_preload_libraries= -c standard_conforming_strings=on -c client_encoding=UTF8 ";
 
     private final SocketChannel channel;
     private final DataInputStream in;

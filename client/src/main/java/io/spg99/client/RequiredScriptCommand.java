@@ -28,20 +28,24 @@ final class RequiredScriptCommand {
                 .map(sql -> call.api().call("PUT", path, Json.object().with("sql", sql)))
                 .orElseGet(() -> call.api().call(call.has("--remove") ? "DELETE" : "GET", path, Json.NULL));
         Json sql = answer.get("sql");
-        call.caller()
-                .say("%s requires %s script for the branches of its branch keys."
-                        .formatted(name, sql.isNull() ? "no" : "this"));
+        String summary = "%s requires %s script for the branches of its branch keys."
+                .formatted(name, sql.isNull() ? "no" : "this");
         List<String> outdated =
                 answer.get("outdated_branches").items().stream().map(Json::text).toList();
         if (!outdated.isEmpty()) {
             call.caller()
-                    .say("These branches lack it, and accept only the tenant's password until they are reset: %s."
-                            .formatted(Cells.some(outdated)));
+                    .say(
+                            "These branches lack the script, and accept only the tenant's password until they are reset: %s."
+                                    .formatted(Cells.some(outdated)));
         }
         if (!call.output().isTable()) {
             call.output().one(answer);
-        } else if (!sql.isNull() && !call.has("--file")) {
-            call.output().raw(sql.text());
+        } else if (call.has("--file") || call.has("--remove")) {
+            call.output().raw(summary + "\n");
+        } else {
+            // Standard output has only the script, so that it can be saved in a file.
+            call.caller().say(summary);
+            call.output().raw(sql.isNull() ? "" : sql.text());
         }
     }
 }

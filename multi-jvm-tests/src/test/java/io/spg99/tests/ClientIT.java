@@ -60,6 +60,7 @@ class ClientIT {
             "db list T O",
             "db show T/shop O",
             "db set T/shop --idle-timeout 1h O",
+            "db require-script T/shop --file required.sql O",
             "db require-script T/shop O",
             "db start T/shop --wait O",
             "db scale T/shop L2 --wait O",
@@ -105,6 +106,7 @@ class ClientIT {
         Files.createSymbolicLink(home.resolve(".spg99"), dev.data());
         Files.createSymbolicLink(home.resolve("spg99"), LAUNCHER);
         Files.writeString(home.resolve("key"), dev.get("api_key"));
+        Files.writeString(home.resolve("required.sql"), "SELECT 1;\n");
         Files.writeString(home.resolve("wanted.yaml"), "tenants: [" + dev.get("tenant") + "]\n");
     }
 

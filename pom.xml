@@ -57,9 +57,10 @@
     <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
     <spg99.train>false</spg99.train>
-    <!-- These limits only end a test that hangs. The second one ends a JVM whose test does not react to an interrupt. -->
-    <test.timeout>15m</test.timeout>
-    <test.jvm.timeout.seconds>7200</test.jvm.timeout.seconds>
+    <!-- HangDetector ends the build when a test has run for this long. -->
+    <spg99.hang.seconds>480</spg99.hang.seconds>
+    <!-- This ends a JVM that hangs outside all tests. -->
+    <test.jvm.timeout.seconds>4200</test.jvm.timeout.seconds>
     <!-- .ci/install puts what tests need beyond Debian's packages here. -->
     <spg99.tools>${env.HOME}/.cache/spg99-tests</spg99.tools>
     <!-- .ci/run sets this: a skipped test then fails the build. -->
@@ -563,9 +564,10 @@
               <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
             </environmentVariables>
             <systemPropertyVariables>
-              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <spg99.hang.seconds>${spg99.hang.seconds}</spg99.hang.seconds>
               <spg99.long>${spg99.long}</spg99.long>
               <spg99.skipped>${spg99.skipped}</spg99.skipped>
+              <spg99.times>${maven.multiModuleProjectDirectory}/target/test-times.txt</spg99.times>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
           </configuration>
@@ -586,9 +588,10 @@
               <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
             </environmentVariables>
             <systemPropertyVariables>
-              <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+              <spg99.hang.seconds>${spg99.hang.seconds}</spg99.hang.seconds>
               <spg99.long>${spg99.long}</spg99.long>
               <spg99.skipped>${spg99.skipped}</spg99.skipped>
+              <spg99.times>${maven.multiModuleProjectDirectory}/target/test-times.txt</spg99.times>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
           </configuration>
@@ -622,6 +625,7 @@
                   <directory>target</directory>
                   <includes>
                     <include>skipped-tests.txt</include>
+                    <include>test-times.txt</include>
                   </includes>
                 </fileset>
               </filesets>
@@ -680,72 +684,106 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <fork>true</fork>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
           <showDeprecation>true</showDeprecation>
           <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>${error-prone.plugin}</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
             <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:MetaspaceSize=256m</arg>
+            <!-- The compiler's own initial heap of 8 MB causes many collections. -->
+            <arg>-J-Xms768m</arg>
+            <arg>-J-XX:+UseTransparentHugePages</arg>
+            <arg>-J-Xlog:pagesize=off</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${error-prone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>${spotless.version}</version>
-        <configuration>
-          <java>
-            <palantirJavaFormat>
-              <version>${palantir-java-format.version}</version>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <trimTrailingWhitespace/>
-            <endWithNewline/>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>${spotless.goal}</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked. -->
+      <id>static-checks</id>
+      <activation>
+        <property>
+          <name>!unchecked</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <!-- This changes the class path, so Maven compiles and checks again what an unchecked build has compiled. -->
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_annotations</artifactId>
+          <version>${error-prone.version}</version>
+          <scope>provided</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <fork>true</fork>
+              <compilerArgs combine.children="append">
+                <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>${error-prone.plugin}</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>${spotless.version}</version>
+            <configuration>
+              <java>
+                <palantirJavaFormat>
+                  <version>${palantir-java-format.version}</version>
+                </palantirJavaFormat>
+                <removeUnusedImports/>
+                <trimTrailingWhitespace/>
+                <endWithNewline/>
+              </java>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>${spotless.goal}</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- mvn verify -Pall: also the tests marked @Slow, and with -Dspg99.share=N a share of the long ones. -->
       <id>all</id>
@@ -761,7 +799,7 @@
         <test.excluded.tags/>
         <spg99.long>true</spg99.long>
         <spg99.train>true</spg99.train>
-        <test.timeout>4h</test.timeout>
+        <spg99.hang.seconds>14400</spg99.hang.seconds>
         <test.jvm.timeout.seconds>86400</test.jvm.timeout.seconds>
       </properties>
     </profile>

@@ -17,20 +17,6 @@
       <groupId>io.spg99</groupId>
       <artifactId>cluster-config</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>simulation</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.spg99</groupId>
-      <artifactId>benchmarks</artifactId>
-    </dependency>
-    <dependency>
-      <!-- The packages contain the client, so it is built first. It has a class path of its own. -->
-      <groupId>io.spg99</groupId>
-      <artifactId>client</artifactId>
-      <scope>provided</scope>
-    </dependency>
   </dependencies>
 
   <properties>
@@ -101,6 +87,31 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- With -Dnode.only, the launcher builds nothing but a node's class path. -->
+      <id>tools-and-client</id>
+      <activation>
+        <property>
+          <name>!node.only</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.spg99</groupId>
+          <artifactId>simulation</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.spg99</groupId>
+          <artifactId>benchmarks</artifactId>
+        </dependency>
+        <dependency>
+          <!-- The packages contain the client, so it is built first. It has a class path of its own. -->
+          <groupId>io.spg99</groupId>
+          <artifactId>client</artifactId>
+          <scope>provided</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <!-- mvn -Pfull package: the packages also have conda-forge's PostgreSQL with pgvector. It needs micromamba. -->
       <id>full</id>

@@ -11,6 +11,11 @@
   <artifactId>multi-jvm-tests</artifactId>
   <description>Tests of whole platforms, over real JVMs and real PostgreSQL</description>
 
+  <properties>
+    <!-- The platforms of the tests keep their data below this directory. .ci/run names one in memory. -->
+    <spg99.test.data>${java.io.tmpdir}</spg99.test.data>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>
@@ -71,13 +76,14 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <argLine>${test.jvm.args} "-Djava.io.tmpdir=${spg99.test.data}"</argLine>
           <systemPropertyVariables>
-            <!-- Two classes run at a time, and the methods of a class one after the other. @Isolated classes run last, alone. -->
+            <!-- Three classes run at a time, and the methods of a class one after the other. @Isolated classes run last, alone. -->
             <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
             <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
             <junit.jupiter.execution.parallel.config.strategy>fixed</junit.jupiter.execution.parallel.config.strategy>
-            <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
-            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>3</junit.jupiter.execution.parallel.config.fixed.parallelism>
+            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>3</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
             <spg99.tools>${spg99.tools}</spg99.tools>
             <spg99.train>${spg99.train}</spg99.train>
             <spg99.packages>${maven.multiModuleProjectDirectory}/distribution/target/packages</spg99.packages>

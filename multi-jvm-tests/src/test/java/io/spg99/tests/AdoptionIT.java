@@ -29,7 +29,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * The operator adopts and deletes timelines that no database uses. The test gets them without a recovery: it deletes a
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class AdoptionIT {
 
     private static final String UNKNOWN = "/v2/timelines/unknown";

@@ -17,11 +17,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The lines of docs/reference/http-api.md work as they stand there, one after the other, and leave out no request. */
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class ApiDocumentIT {
 
     private static final Path DOCUMENT = Path.of("../docs/reference/http-api.md");

@@ -12,12 +12,10 @@ import io.spg99.tests.process.DevProcess;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What the audit log says about the command line and about SQL that really runs. {@code AuditTest} has the rest. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class AuditIT {
 
     @Test

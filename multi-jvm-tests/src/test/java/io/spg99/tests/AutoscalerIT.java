@@ -50,7 +50,7 @@ class AutoscalerIT {
             change(dev, path, "{\"autoscale\":true,\"max_profile\":\"L3\",\"idle_timeout\":\"never\"}");
             Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password());
             ledger.createTable();
-            ledger.start(8);
+            ledger.steady().start(8);
             await(dev, json -> "L3".equals(json.path("current_profile").asText()));
             ledger.stop();
             await(

@@ -26,12 +26,10 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Garbage at the doors: clear errors, bounded memory, and the service goes on. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class BadInputIT {
 
     private static final long MEMORY_ALLOWANCE_KB = 160 * 1024;

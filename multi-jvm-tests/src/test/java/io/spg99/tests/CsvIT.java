@@ -20,11 +20,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The API's streamed export and import, above all when something fails half-way. */
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 @Slow
 class CsvIT {
 

@@ -19,12 +19,10 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Limits that are set through the API reach every writer of a database. WriteLimitsTest has the single statements. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class DatabaseLimitsIT {
 
     private static final String DBS = "/v2/tenants/demo/dbs/";

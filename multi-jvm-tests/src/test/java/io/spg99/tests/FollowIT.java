@@ -24,12 +24,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** {@code spg99 db import --follow} and {@code spg99 db cutover}. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class FollowIT {
 
     private static final String NAME = "followed";

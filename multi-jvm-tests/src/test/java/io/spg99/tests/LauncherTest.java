@@ -164,6 +164,31 @@ class LauncherTest {
     }
 
     @Test
+    void givenANewClone_whenCommandsRun_thenTheToolsAreBuiltOnlyWhenNeededAndNothingIsChecked() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+        for (String command : List.of("dev", "bench", "verify", "dev")) {
+            assertRunBy(25, run(command));
+        }
+
+        List<String> builds = Files.readAllLines(log("mvn"));
+        assertEquals(
+                List.of(true, false),
+                builds.stream().map(build -> build.contains(" -Dnode.only ")).toList());
+        assertTrue(builds.stream().allMatch(build -> build.contains(" -Dunchecked ")), builds::toString);
+    }
+
+    @Test
+    void givenACloneThatWasBuiltWithTheChecks_whenItIsBuiltAgain_thenItKeepsThem() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+        Files.createFile(Files.createDirectories(machine.resolve("clone/test-rules/target"))
+                .resolve("spotless-index"));
+
+        assertRunBy(25, run("dev"));
+
+        assertFalse(Files.readString(log("mvn")).contains("-Dunchecked"));
+    }
+
+    @Test
     void givenAJdkThatIsNamed_whenItIsNewEnough_thenItRunsWhateverLiesBeside() throws Exception {
         jdk("usr/lib/jvm/java-25", 25);
         environment.put("JAVA_HOME", jdk("somewhere/java-22", 22).toString());

@@ -25,11 +25,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Create a database, connect, query, stop, wake: as a user does it, over one running {@code dev}. */
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class MainJobIT {
 
     private static DevProcess dev;

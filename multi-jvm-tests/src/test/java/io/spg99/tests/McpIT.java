@@ -14,12 +14,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The official TypeScript client uses {@code spg99 mcp}. The scenarios and their assertions are in {@code mcp.cjs}. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class McpIT {
 
     private static final String ROWS = "SELECT string_agg(item::text, ' ') FROM item";

@@ -18,12 +18,10 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What an operator's tools read from a running platform: its metrics and its log. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class MonitoringIT {
 
     /** These need a fault or a bucket. {@link ReferencePagesTest} holds the reference page to the code. */

@@ -3,34 +3,24 @@ package io.spg99.tests;
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/**
- * One running {@code dev}, as a user has it, for every test class of a run that asks for one: it takes seconds to start. Who needs
- * more than a client of it can do has a database of its own, or a {@code dev}.
- */
-final class SharedDev implements ParameterResolver {
+/** Gives a test class a running {@code dev} with the default settings, which other classes use before and after it. */
+final class SharedDev implements ParameterResolver, AfterAllCallback {
 
-    /** The classes that use the platform take this lock, because they stop and count its databases. */
-    static final String LOCK = "shared dev";
+    static final SharedFixture<Running> PLATFORMS = new SharedFixture<>(Running::new);
 
-    /** Closed by JUnit at the end of the run. */
-    private static final class Running implements AutoCloseable {
+    static final class Running implements AutoCloseable {
         private final Path directory;
         private final DevProcess dev;
 
-        Running() {
-            try {
-                directory = DevProcess.temporaryDirectory();
-                dev = DevProcess.start(directory.resolve("data"));
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+        Running() throws IOException {
+            directory = DevProcess.temporaryDirectory();
+            dev = DevProcess.start(directory.resolve("data"));
         }
 
         @Override
@@ -47,9 +37,11 @@ final class SharedDev implements ParameterResolver {
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        return context.getRoot()
-                .getStore(Namespace.create(SharedDev.class))
-                .getOrComputeIfAbsent(Running.class, type -> new Running(), Running.class)
-                .dev;
+        return PLATFORMS.of(context.getRequiredTestClass()).dev;
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) throws Exception {
+        PLATFORMS.finished(context.getRequiredTestClass());
     }
 }

@@ -16,12 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What a database keeps, and what is done for it, when it is only ever awake for a moment. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class SleepIT {
 
     private static final String NAME = "napper";

@@ -17,11 +17,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** SQL over HTTP against a running platform. What the npm package makes of it, {@link ClientsIT} shows. */
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class SqlIT {
 
     private static final String DATABASE = "over_http";

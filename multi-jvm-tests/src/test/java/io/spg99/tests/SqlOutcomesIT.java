@@ -38,7 +38,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Every answer of SQL over HTTP says what really happened. Random requests run through each route in one schema, and
@@ -46,7 +45,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class SqlOutcomesIT {
 
     private static final String DATABASE = "outcomes";

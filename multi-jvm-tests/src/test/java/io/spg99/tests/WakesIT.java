@@ -22,12 +22,10 @@ import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** A database that wakes, answers and sleeps, over and over. */
 @Slow
 @ExtendWith(SharedDev.class)
-@ResourceLock(SharedDev.LOCK)
 class WakesIT {
 
     /** Each once took a segment of 4 MB on each Safekeeper. */

@@ -142,15 +142,21 @@ public final class ApiClient {
         return get("/v2/tenants/" + tenant + "/dbs/" + database);
     }
 
-    /** Asks for a database every 20 ms until it is as wanted. An answer of 503 says nothing about it. */
+    /**
+     * Asks for a database until it is as wanted. An answer of 503 says nothing about it. The pause grows with the wait,
+     * because 50 requests a second slow down the work that is awaited.
+     */
     public JsonNode awaitDatabase(String tenant, String database, Duration limit, Predicate<JsonNode> wanted) {
-        Instant end = Instant.now().plus(limit);
+        Instant begin = Instant.now();
+        Instant end = begin.plus(limit);
         Answer last = getDatabase(tenant, database);
         while (last.status() == 503 || !wanted.test(last.body())) {
             if (Instant.now().isAfter(end)) {
                 throw new IllegalStateException("database not as wanted in " + limit + ": " + last);
             }
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+            long waitedMillis = Duration.between(begin, Instant.now()).toMillis();
+            LockSupport.parkNanos(
+                    Duration.ofMillis(Math.clamp(waitedMillis / 20, 20, 200)).toNanos());
             last = getDatabase(tenant, database);
         }
         return last.body();

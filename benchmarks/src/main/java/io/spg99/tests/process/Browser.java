@@ -41,6 +41,8 @@ public final class Browser implements AutoCloseable {
         List<String> arguments = new ArrayList<>(List.of(
                 "--headless",
                 "--disable-gpu",
+                // Without a GPU, an animation keeps a processor busy.
+                "--force-prefers-reduced-motion",
                 "--disable-quic",
                 "--no-first-run",
                 "--disable-background-networking",

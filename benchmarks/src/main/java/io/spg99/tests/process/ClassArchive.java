@@ -10,24 +10,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The classes that a platform loads, as the JVM likes them best: with them a JVM starts in half the time. Made by the first who asks, with
- * what else is {@linkplain Prepared prepared}, for this very class path. With {@code -Dspg99.train=false} an
- * existing archive is used, but none is made.
+ * An archive of the classes that a platform loads, with which a JVM starts in half the time. The first caller makes it
+ * for its class path, among the {@linkplain Prepared prepared} files. With {@code -Dspg99.train=false} an existing
+ * archive is used, but none is made.
  */
 final class ClassArchive {
 
     private static final int FIRST_WITH_CACHES = 25;
     private static final int WAKES = 3;
-    private static final long LIMIT_SECONDS = 120;
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    /** The archives that this JVM could not make. Later callers get the same error without another attempt. */
+    private static final Map<Path, String> FAILURES = new HashMap<>();
 
     private ClassArchive() {}
 
@@ -64,8 +69,10 @@ final class ClassArchive {
     }
 
     /**
-     * Empty if this JVM has one of its own, which its children share, or there is no place for one, or it cannot be made: a JVM before
-     * version 25 knows none that suits all the options that it is started with.
+     * Returns nothing if this JVM has an archive that its children inherit, or if there is no place for one. Before
+     * version 25, a JVM has no kind of archive that suits all of its options.
+     *
+     * @throws IOException if the archive cannot be made, because all later tests would be slow for no visible reason
      */
     private static synchronized Optional<Path> of(String classPath) throws IOException {
         Optional<Path> directory = Prepared.directory("classes");
@@ -82,12 +89,16 @@ final class ClassArchive {
         try (FileChannel lock = FileChannel.open(
                 directory.get().resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             lock.lock();
-            if (!Files.exists(archive)) {
+            if (!Files.exists(archive) && !FAILURES.containsKey(archive)) {
                 deleteOutdated(directory.get(), classPath);
                 make(classPath, archive);
             }
         }
-        return Files.size(archive) > 0 ? Optional.of(archive) : Optional.empty();
+        if (!Files.exists(archive)) {
+            throw new IOException("The class archive could not be made; -Dspg99.train=false runs without it. "
+                    + FAILURES.get(archive));
+        }
+        return Optional.of(archive);
     }
 
     /** Names the JVM, its options, and the jars with their times. */
@@ -114,7 +125,6 @@ final class ClassArchive {
         }
     }
 
-    /** An empty file if it does not work: that is not tried again. */
     private static void make(String classPath, Path archive) throws IOException {
         Path data = DevProcess.temporaryDirectory();
         Path aside = archive.resolveSibling("new.aot");
@@ -127,18 +137,17 @@ final class ClassArchive {
                     classPath,
                     List.of("-Dspg99.prepared=" + System.getProperty("spg99.prepared"), "-XX:AOTCacheOutput=" + aside),
                     arguments);
-            // What it says goes nowhere, but must go.
-            ProcessOutput.of(training);
-            boolean done = training.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) && training.exitValue() == 0;
-            training.destroyForcibly();
-            if (done && Files.exists(aside)) {
-                Files.move(aside, archive, StandardCopyOption.ATOMIC_MOVE);
+            ProcessOutput output = ProcessOutput.of(training);
+            if (!ChildProcess.awaitOrKill(training, LIMIT)) {
+                FAILURES.put(
+                        archive, "Its trial start did not end: limit=%s output=%s".formatted(LIMIT, output.text()));
+            } else if (training.exitValue() != 0 || !Files.exists(aside)) {
+                FAILURES.put(
+                        archive,
+                        "Its trial start failed: status=%d output=%s".formatted(training.exitValue(), output.text()));
             } else {
-                Files.createFile(archive);
+                Files.move(aside, archive, StandardCopyOption.ATOMIC_MOVE);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while classes were archived", e);
         } finally {
             FileTree.delete(data);
         }

@@ -20,11 +20,13 @@ public final class DevProcess implements AutoCloseable {
     private final Process process;
     private final Path data;
     private final JsonNode dev;
+    private final ApiClient api;
 
     private DevProcess(Process process, Path data, JsonNode dev) {
         this.process = process;
         this.data = data;
         this.dev = dev;
+        this.api = new ApiClient(get("api_url"), get("api_key"));
     }
 
     /** Starts {@code dev} on a data directory and free ports, and waits until it says that it is ready. */
@@ -149,7 +151,7 @@ public final class DevProcess implements AutoCloseable {
     }
 
     public ApiClient api() {
-        return new ApiClient(get("api_url"), get("api_key"));
+        return api;
     }
 
     /** Memory of the program's own process, without its PostgreSQL servers. */

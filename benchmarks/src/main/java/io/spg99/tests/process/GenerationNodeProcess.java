@@ -2,6 +2,7 @@ package io.spg99.tests.process;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -22,20 +23,24 @@ public final class GenerationNodeProcess implements AutoCloseable {
      */
     public static GenerationNodeProcess start(Path data, int clusterPort, Path own, List<String> wrapper)
             throws IOException {
-        Process process = JavaProcess.start(
-                wrapper,
-                Map.of(),
-                List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
-                List.of(
-                        "node",
-                        "--roles",
-                        "generation",
-                        "--data",
-                        own.toString(),
-                        "--pki",
-                        data.resolve("pki").toString(),
-                        "--seeds",
-                        "127.0.0.1:" + clusterPort));
+        return start(data, clusterPort, own, wrapper, List.of());
+    }
+
+    /** @param options further options of {@code spg99 node} */
+    public static GenerationNodeProcess start(
+            Path data, int clusterPort, Path own, List<String> wrapper, List<String> options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "node",
+                "--roles",
+                "generation",
+                "--data",
+                own.toString(),
+                "--pki",
+                data.resolve("pki").toString(),
+                "--seeds",
+                "127.0.0.1:" + clusterPort));
+        command.addAll(options);
+        Process process = JavaProcess.start(wrapper, Map.of(), List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"), command);
         ProcessOutput.of(process).await("is ready", ChildProcess.START_LIMIT);
         return new GenerationNodeProcess(process);
     }

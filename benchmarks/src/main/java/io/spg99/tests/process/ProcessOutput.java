@@ -47,6 +47,16 @@ public final class ProcessOutput {
         }
     }
 
+    /** Returns what the process has printed so far. */
+    String text() {
+        lock.lock();
+        try {
+            return text.toString();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /**
      * Waits until the process has printed {@code words}.
      *

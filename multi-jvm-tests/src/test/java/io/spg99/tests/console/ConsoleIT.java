@@ -109,14 +109,17 @@ class ConsoleIT {
         try (Connection connection = DriverManager.getConnection(browser.text(".connect pre"));
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE item (id int)");
+            // An open transaction keeps the database awake until its short idle timeout has been raised.
+            connection.setAutoCommit(false);
+            statement.execute("SELECT 1");
             browser.see(".now .state", "Awake");
-        }
 
-        choose("max_profile", "L3");
-        browser.write("input[name=idle_timeout]", "1h");
-        browser.write("input[name=max_storage_bytes]", "512 mib");
-        browser.click("button", "Save");
-        browser.see(".message", "Saved.");
+            choose("max_profile", "L3");
+            browser.write("input[name=idle_timeout]", "1h");
+            browser.write("input[name=max_storage_bytes]", "512 mib");
+            browser.click("button", "Save");
+            browser.see(".message", "Saved.");
+        }
         JsonNode changed = api.database("demo", "shop");
         assertEquals("1h", changed.path("idle_timeout").asText());
         assertEquals("L3", changed.path("max_profile").asText());

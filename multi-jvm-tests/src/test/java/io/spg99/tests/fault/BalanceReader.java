@@ -5,16 +5,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 
 /** Keeps comparing the sums of pgbench's tables at the read address, each time in one transaction. */
 final class BalanceReader implements AutoCloseable {
 
     /** The errors of a lost server, and of a wait for a lock of the writer. */
     private static final Set<String> RETRIED = Set.of("57P01", "57P02", "57P03", "08006", "08007", "55P03");
+
+    private static final Duration PAUSE = Duration.ofMillis(50);
 
     /** The transactions that have finished on a replica, by the generation for which it was started. */
     private final Map<Long, Integer> finished = new ConcurrentHashMap<>();
@@ -35,6 +39,8 @@ final class BalanceReader implements AutoCloseable {
         try (ReadSession session = new ReadSession(database)) {
             while (!stopped) {
                 compare(session);
+                // Each comparison scans the accounts, so without a pause this reader would fill a processor.
+                LockSupport.parkNanos(PAUSE.toNanos());
             }
         } catch (SQLException e) {
             if (!RETRIED.contains(e.getSQLState())) {

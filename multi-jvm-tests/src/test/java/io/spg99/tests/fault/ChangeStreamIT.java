@@ -26,14 +26,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
 /** Real consumers of logical replication, connected through the Gateway while parts of the platform fail. */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class ChangeStreamIT {
 
     private static final String ACTIVE =

@@ -37,12 +37,12 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Rule W7: a Safekeeper whose disk fails stops, says why, acknowledges nothing, and recovers. */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class DiskFaultsIT {
 
     private static final int CLIENTS = 4;

@@ -35,7 +35,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGConnection;
@@ -44,7 +44,7 @@ import org.postgresql.PGStatement;
 /** A writer's profile changes while clients are at work: nobody notices more than a pause, whatever dies on the way. */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class HandoffIT {
 
     private static final List<String> PROFILES = List.of("L1", "L2", "L3", "L4", "L5");
@@ -53,7 +53,7 @@ class HandoffIT {
     void givenClientsAtWork_whenTheProfileChangesAgainAndAgain_thenNoTransactionFailsAndNoneIsLostOrDoubled(
             Platform platform) throws Exception {
         TestDatabase database = platform.createDatabase();
-        try (Ledger ledger = database.openLedger(Rounds.of(16, 32), 100);
+        try (Ledger ledger = database.openLedger(Rounds.of(16, 32), 100).steady();
                 Connection session = database.connect();
                 PreparedStatement prepared = session.prepareStatement("SELECT ?::int + 1");
                 EventFollower events = platform.dev().api().follow()) {

@@ -27,12 +27,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Two nodes, each a JVM of its own: a writer moves from one to the other, and either is lost. */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class OtherNodeIT {
 
     private final Platform platform;

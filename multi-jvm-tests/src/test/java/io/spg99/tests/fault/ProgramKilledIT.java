@@ -42,14 +42,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * The whole program gets SIGKILL at a random moment. Each time it hits five databases: one that is being created, one that
  * boots, one that is at work, one that stops and one that is being deleted.
  */
 @Slow
-@Isolated
 class ProgramKilledIT {
 
     private static final String TENANT = "killed";

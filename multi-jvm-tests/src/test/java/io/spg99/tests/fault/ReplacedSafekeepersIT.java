@@ -34,6 +34,7 @@ class ReplacedSafekeepersIT {
     private Path directory;
     private Path data;
     private Path elsewhere;
+    private String settings;
     private int clusterPort;
     private final List<Process> programs = new ArrayList<>();
 
@@ -43,6 +44,8 @@ class ReplacedSafekeepersIT {
         data = directory.resolve("data");
         elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.createSymbolicLink(elsewhere.resolve("pki"), data.resolve("pki"));
+        settings = Files.writeString(directory.resolve("settings.conf"), Platform.FAILURE_DETECTOR)
+                .toString();
         clusterPort = ReservedPorts.next();
     }
 
@@ -58,14 +61,15 @@ class ReplacedSafekeepersIT {
                 root,
                 id,
                 clusterPort,
-                new SafekeeperProcess.Special(List.of(), Map.of(), List.of(), List.of("--host", host)));
+                new SafekeeperProcess.Special(
+                        List.of(), Map.of(), List.of(), List.of("--host", host, "--config", settings)));
         started.add(safekeeper);
         return safekeeper;
     }
 
     private DevProcess startEverything() throws IOException {
-        Process program =
-                DevProcess.launch(data, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
+        Process program = DevProcess.launch(
+                data, "--config", settings, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
         programs.add(program);
         Awaitility.await("certificate authority")
                 .atMost(PATIENCE)

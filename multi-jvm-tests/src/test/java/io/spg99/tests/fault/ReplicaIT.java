@@ -35,12 +35,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Read replicas from end to end, while the writer, the Safekeepers and the replicas themselves fail. */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class ReplicaIT {
 
     private static final String SNAPSHOT = "(spg99.agent_status() ->> 'snapshot_lsn')::bigint";

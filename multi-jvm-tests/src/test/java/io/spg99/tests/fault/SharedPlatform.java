@@ -1,29 +1,25 @@
 package io.spg99.tests.fault;
 
+import io.spg99.tests.SharedFixture;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
-import org.junit.jupiter.api.extension.ExtensionContext.Store;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * One {@link Platform} for every test of a run that asks for one, as four JVMs take seconds to start. Each test makes
- * databases of its own; after each everything is as before.
+ * Gives test classes one {@link Platform}, because four JVMs take seconds to start. Each test creates its own databases,
+ * and its faults are undone after it.
  */
-public final class SharedPlatform implements ParameterResolver, AfterEachCallback {
+public final class SharedPlatform implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+
+    public static final SharedFixture<?> PLATFORMS = new SharedFixture<>(Platform::start);
+
+    /** The classes take this lock, because two cores are too few for a second platform of this size. */
+    static final String LOCK = "shared platform";
 
     private static Platform platform(ExtensionContext context) {
-        Store store = context.getRoot().getStore(Namespace.create(SharedPlatform.class));
-        return store.getOrComputeIfAbsent(Platform.class, key -> start(), Platform.class);
-    }
-
-    private static Platform start() {
-        try {
-            return Platform.start();
-        } catch (Exception e) {
-            throw new IllegalStateException("the platform did not start", e);
-        }
+        return (Platform) PLATFORMS.of(context.getRequiredTestClass());
     }
 
     @Override
@@ -39,5 +35,10 @@ public final class SharedPlatform implements ParameterResolver, AfterEachCallbac
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
         platform(context).restore();
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) throws Exception {
+        PLATFORMS.finished(context.getRequiredTestClass());
     }
 }

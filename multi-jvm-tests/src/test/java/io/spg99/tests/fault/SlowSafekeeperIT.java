@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Safekeepers that are slow or cut off, each behind a link of its own: a commit takes as long as the second fastest of them
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  */
 @Slow
 @ExtendWith(SharedPlatform.class)
-@Isolated
+@ResourceLock(SharedPlatform.LOCK)
 class SlowSafekeeperIT {
 
     private static final Duration DELAY = Duration.ofMillis(300);
@@ -252,11 +252,15 @@ class SlowSafekeeperIT {
             for (Cut cut : Cut.values()) {
                 cut.make(cable);
                 assertFast("cable of " + id + " cut: " + cut);
+                // A squeezed cable can keep up with small commits, but it needs minutes for these rows.
+                database.execute("INSERT INTO committed SELECT generate_series(1, 5000)");
                 long behind = behind(id);
                 assertTrue(behind > 0, id + " counts as far as it got: behind=" + behind);
                 cable.heal();
                 database.awaitAllFollow();
             }
+        } finally {
+            // Without its cable, this Safekeeper would make every later test of the platform wait in vain.
             platform.kill(id);
             platform.startSafekeepers();
         }

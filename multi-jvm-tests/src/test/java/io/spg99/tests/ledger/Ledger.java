@@ -1,5 +1,6 @@
 package io.spg99.tests.ledger;
 
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.tests.Limits;
 import java.sql.Connection;
@@ -36,6 +37,15 @@ public final class Ledger implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofMillis(5);
 
+    /**
+     * Tests cause their faults right after they have awaited progress, so the clients keep their pace for this many more
+     * transactions. Then they slow down until progress is awaited again, because at full pace they take the processors
+     * from the JVM whose start the test is waiting for. With {@code -Plong} they never slow down.
+     */
+    private static final int FULL_PACE_TRANSACTIONS = Rounds.of(400, Integer.MAX_VALUE);
+
+    private static final Duration SLOW_PAUSE = Duration.ofMillis(100);
+
     /** Accounts are locked in the order of their ids, whatever order they are found in: transfers never deadlock. */
     private static final String TRANSFER = """
             WITH locked AS (SELECT id FROM account WHERE id IN (?, ?) ORDER BY id FOR UPDATE),
@@ -49,6 +59,8 @@ public final class Ledger implements AutoCloseable {
     /** A client thinks before it goes on: the machine has other things to do than to transfer as fast as it can. */
     private volatile long pauseNanos = PAUSE.toNanos();
 
+    private volatile boolean steady;
+
     private final Properties login;
     private final LedgerHistory history = new LedgerHistory();
     private final Map<String, Integer> failures = new ConcurrentHashMap<>();
@@ -60,7 +72,7 @@ public final class Ledger implements AutoCloseable {
     private final AtomicLong longestNanos = new AtomicLong();
     private final AtomicLong longestGapNanos = new AtomicLong();
     private volatile boolean running = true;
-    private volatile Progress progress = new Progress(Long.MAX_VALUE);
+    private volatile Progress progress = new Progress(0);
 
     private static final class Progress {
         final long goal;
@@ -89,6 +101,12 @@ public final class Ledger implements AutoCloseable {
     /** Where a dozen programs share the processors, and it matters what is lost, not how much is done. */
     public Ledger thinking(Duration pause) {
         pauseNanos = pause.toNanos();
+        return this;
+    }
+
+    /** Keeps the clients at full pace, for a test that needs their load for a long time. */
+    public Ledger steady() {
+        steady = true;
         return this;
     }
 
@@ -215,6 +233,11 @@ public final class Ledger implements AutoCloseable {
         LockSupport.parkNanos(pauseNanos);
     }
 
+    private void pause() {
+        boolean slow = history.acknowledged() > progress.goal + FULL_PACE_TRANSACTIONS;
+        LockSupport.parkNanos(slow && !steady ? Math.max(pauseNanos, SLOW_PAUSE.toNanos()) : pauseNanos);
+    }
+
     private final class Client {
 
         private final int client;
@@ -238,7 +261,7 @@ public final class Ledger implements AutoCloseable {
                         PreparedStatement statement = connection.prepareStatement(TRANSFER)) {
                     while (running) {
                         transfer(statement, next());
-                        LockSupport.parkNanos(pauseNanos);
+                        pause();
                     }
                 } catch (SQLException e) {
                     failed(e);
@@ -308,7 +331,7 @@ public final class Ledger implements AutoCloseable {
                         Statement statement = connection.createStatement()) {
                     while (running) {
                         audit(statement);
-                        LockSupport.parkNanos(pauseNanos);
+                        pause();
                     }
                 } catch (SQLException e) {
                     failed(e);

@@ -1,13 +1,6 @@
 package io.spg99.testing.rules;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Optional;
 import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
@@ -18,14 +11,14 @@ import org.junit.platform.launcher.TestIdentifier;
  */
 public final class SkippedTests implements TestExecutionListener {
 
-    private final Optional<Path> file;
+    private final ReportFile file;
 
     /** JUnit finds this class as a service. */
     public SkippedTests() {
-        this(Optional.ofNullable(System.getProperty("spg99.skipped")).map(Path::of));
+        this(ReportFile.namedBy("spg99.skipped"));
     }
 
-    SkippedTests(Optional<Path> file) {
+    SkippedTests(ReportFile file) {
         this.file = file;
     }
 
@@ -42,26 +35,10 @@ public final class SkippedTests implements TestExecutionListener {
     }
 
     private void append(TestIdentifier test, String reason) {
-        if (file.isEmpty()) {
-            return;
-        }
         String why = reason.replaceFirst("^Assumption failed: ", "")
                 .lines()
                 .findFirst()
                 .orElse("");
-        try {
-            Files.createDirectories(file.get().toAbsolutePath().getParent());
-            // Several JVMs append to the file, so a line is one write.
-            Files.writeString(
-                    file.get(), name(test) + ": " + why + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static String name(TestIdentifier test) {
-        return test.getSource().orElse(null) instanceof MethodSource method
-                ? method.getJavaClass().getSimpleName() + "#" + method.getMethodName()
-                : test.getDisplayName();
+        file.append(TestNames.of(test) + ": " + why);
     }
 }

@@ -59,7 +59,7 @@ class SkippedTestsTest {
                         LauncherDiscoveryRequestBuilder.request()
                                 .selectors(selectClass(Methods.class), selectClass(WholeClass.class))
                                 .build(),
-                        new SkippedTests(Optional.of(file)));
+                        new SkippedTests(new ReportFile(Optional.of(file))));
 
         assertEquals(
                 List.of(

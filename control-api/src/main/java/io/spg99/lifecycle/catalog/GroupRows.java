@@ -70,6 +70,22 @@ public final class GroupRows {
         });
     }
 
+    /** Returns the number of databases in the group. */
+    public CompletionStage<Long> count(SafekeeperGroup group) {
+        return sql.transaction(
+                connection -> countRows(connection, "catalog.database d WHERE " + GROUP + " = ?", group));
+    }
+
+    private static long countRows(Connection connection, String from, SafekeeperGroup group) throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement("SELECT count(*) FROM " + from)) {
+            select.setInt(1, group.number());
+            try (ResultSet rows = select.executeQuery()) {
+                rows.next();
+                return rows.getLong(1);
+            }
+        }
+    }
+
     /** Returns the group's databases in the order of their ids, after {@code afterId}. */
     public CompletionStage<List<DatabaseRow>> databases(SafekeeperGroup group, String afterId, int limit) {
         return sql.transaction(connection -> {
@@ -89,6 +105,12 @@ public final class GroupRows {
      */
     public CompletionStage<Done> use(SafekeeperGroup group) {
         return sql.transaction(connection -> {
+            // The group's row alone proves nothing, because a drain also creates it.
+            String recorded =
+                    "catalog.safekeeper_group, catalog.migration WHERE number = ? AND version = " + Migrations.GROUPS;
+            if (countRows(connection, recorded, group) > 0) {
+                return Done.getInstance();
+            }
             Migrations.record(connection, Migrations.GROUPS);
             update(
                     connection,

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.group;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogConflict;
+import io.spg99.lifecycle.catalog.CatalogUnavailable;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -11,6 +12,7 @@ import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -53,6 +56,9 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
 
     private static final Duration INTERVAL = Duration.ofSeconds(3);
 
+    /** A platform with one group still reads the catalog this often, in case another node has seen a second group. */
+    private static final Duration INTERVAL_WITH_ONE_GROUP = Duration.ofMinutes(1);
+
     /** A move that fails may have paused its clients, so it is not repeated at once. */
     private static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(30);
 
@@ -67,6 +73,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
     private final Placement placement;
     private final Mover mover;
     private final TimerScheduler<Message> timers;
+    private final InstantSource clock;
 
     private final Set<SafekeeperGroup> running = new HashSet<>();
 
@@ -75,9 +82,16 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
 
     private final Map<SafekeeperGroup, Instant> pausedUntil = new HashMap<>();
 
+    /** Until this time, the catalog is read only if a further group reports. */
+    private Instant idleUntil = Instant.MIN;
+
     public static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch) {
+        return create(catalog, histories, watch, InstantSource.system());
+    }
+
+    static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch, InstantSource clock) {
         return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new GroupDrainer(context, timers, catalog, histories, watch)));
+                Behaviors.withTimers(timers -> new GroupDrainer(context, timers, catalog, histories, watch, clock)));
     }
 
     private GroupDrainer(
@@ -85,7 +99,8 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
             TimerScheduler<Message> timers,
             Catalog catalog,
             Histories histories,
-            GroupWatch watch) {
+            GroupWatch watch,
+            InstantSource clock) {
         super(context);
         context.setLoggerName(GroupDrainer.class);
         this.rows = catalog.groups();
@@ -93,6 +108,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
         this.placement = new Placement(rows, watch);
         this.mover = new Mover(catalog, histories, watch);
         this.timers = timers;
+        this.clock = clock;
         context.getSelf().tell(Tick.INSTANCE);
     }
 
@@ -103,8 +119,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
 
     private Behavior<Message> onMessage(Message message) {
         switch (message) {
-            case Tick tick ->
-                getContext().pipeToSelf(rows.all(), (all, failure) -> new Listed(Optional.ofNullable(all)));
+            case Tick tick -> onTick();
             case Listed listed -> {
                 listed.rows().ifPresent(this::onListed);
                 timers.startSingleTimer(Tick.INSTANCE, INTERVAL);
@@ -114,8 +129,18 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
         return this;
     }
 
+    private void onTick() {
+        if (clock.instant().isBefore(idleUntil) && watch.reporting().size() == 1) {
+            timers.startSingleTimer(Tick.INSTANCE, INTERVAL);
+        } else {
+            getContext().pipeToSelf(rows.all(), (all, failure) -> new Listed(Optional.ofNullable(all)));
+        }
+    }
+
     private void onListed(Map<SafekeeperGroup, GroupRows.Row> all) {
-        Instant now = Instant.now();
+        Instant now = clock.instant();
+        boolean idle = all.isEmpty() || all.equals(Map.of(SafekeeperGroup.FIRST, GroupRows.Row.ACTIVE));
+        idleUntil = idle ? now.plus(INTERVAL_WITH_ONE_GROUP) : Instant.MIN;
         pausedUntil.values().removeIf(now::isAfter);
         empty.removeIf(group -> all.getOrDefault(group, GroupRows.Row.ACTIVE).state() == GroupRows.State.ACTIVE);
         watch.expect(
@@ -146,7 +171,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
         }
         result.error().ifPresent(error -> {
             getContext().getLog().warn("cannot empty Safekeeper group {}, will retry: {}", task.group(), error);
-            pausedUntil.put(task.group(), Instant.now().plus(PAUSE_AFTER_ERROR));
+            pausedUntil.put(task.group(), clock.instant().plus(PAUSE_AFTER_ERROR));
         });
     }
 
@@ -203,10 +228,13 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
                 : rows.report(task.group(), task.state(), after);
     }
 
-    private static String why(@Nullable Throwable failure) {
+    static String why(@Nullable Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof CatalogConflict
-                ? String.valueOf(cause.getMessage())
-                : "the catalog or the database did not answer in time";
+        if (cause instanceof CatalogConflict || cause instanceof CatalogUnavailable) {
+            return String.valueOf(cause.getMessage());
+        }
+        return cause instanceof TimeoutException
+                ? "the catalog or the database did not answer in time"
+                : "the move failed: " + cause;
     }
 }

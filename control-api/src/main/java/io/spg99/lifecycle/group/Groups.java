@@ -34,14 +34,28 @@ public final class Groups {
                                 .flatMap(Set::stream)
                                 .distinct()
                                 .sorted()
-                                .map(group -> view(
-                                        group,
-                                        known.getOrDefault(group, GroupRows.Row.ACTIVE),
-                                        counts.getOrDefault(group, 0L)))
+                                .map(group -> view(group, known, counts.getOrDefault(group, 0L)))
                                 .toList());
     }
 
-    private GroupView view(SafekeeperGroup group, GroupRows.Row row, long databases) {
+    /** Returns one of the groups that {@link #list} returns, and counts only its databases. */
+    public CompletionStage<Optional<GroupView>> find(SafekeeperGroup group) {
+        return rows.all()
+                .thenCombine(
+                        rows.count(group),
+                        (known, databases) ->
+                                watch.reporting().contains(group) || known.containsKey(group) || databases > 0
+                                        ? Optional.of(view(group, known, databases))
+                                        : Optional.empty());
+    }
+
+    /** Returns the group after a change of its state, without counting its databases again. */
+    public CompletionStage<GroupView> withCurrentState(GroupView before) {
+        return rows.all().thenApply(known -> view(before.group(), known, before.databases()));
+    }
+
+    private GroupView view(SafekeeperGroup group, Map<SafekeeperGroup, GroupRows.Row> known, long databases) {
+        GroupRows.Row row = known.getOrDefault(group, GroupRows.Row.ACTIVE);
         GroupWatch.Seen seen = watch.see(group);
         String state = switch (row.state()) {
             case ACTIVE -> "active";

@@ -2,9 +2,9 @@ package io.spg99.lifecycle.group;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.GroupRows;
+import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -81,17 +81,7 @@ public final class Placement {
         if (group.isFirst()) {
             return CompletableFuture.completedStage(group);
         }
-        refuseOlderMembers();
-        // The second check finds a node that joined, and read the old version, between the first check and the change.
-        return rows.use(group).thenRun(this::refuseOlderMembers).thenApply(done -> group);
-    }
-
-    private void refuseOlderMembers() {
-        List<String> older = watch.olderMembers();
-        if (!older.isEmpty()) {
-            throw new CatalogConflict(
-                    "a second Safekeeper group cannot be used until the upgrade is complete: upgrade or"
-                            + " stop the nodes that run an older version (" + String.join(", ", older) + ")");
-        }
+        return UpgradeGate.require("a second Safekeeper group", watch::olderMembers, () -> rows.use(group))
+                .thenApply(done -> group);
     }
 }

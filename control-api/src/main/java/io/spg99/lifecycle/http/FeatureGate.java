@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import io.spg99.lifecycle.catalog.UpgradeGate;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -19,17 +18,6 @@ final class FeatureGate {
      * @param feature its name for users, such as "restore points"
      */
     static CompletionStage<Void> require(ApiServices services, String feature) {
-        Runnable check = () -> refuseOlderMembers(services.nodes().olderMembers(), feature);
-        // The second check finds a node that joined, and read the old version, between the first check and the change.
-        return CompletableFuture.runAsync(check, Runnable::run)
-                .thenCompose(checked -> services.catalog().requireFormat5())
-                .thenRun(check);
-    }
-
-    private static void refuseOlderMembers(List<String> older, String feature) {
-        if (!older.isEmpty()) {
-            throw ApiError.conflict(feature + " cannot be used until the upgrade is complete: upgrade or stop the nodes"
-                    + " that run an older version (" + String.join(", ", older) + ")");
-        }
+        return UpgradeGate.require(feature, services.nodes()::olderMembers, services.catalog()::requireFormat5);
     }
 }

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.lifecycle.http.NodeRoutes.forOperators;
+
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -18,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
-import org.apache.pekko.http.javadsl.model.HttpMethod;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -51,27 +53,18 @@ final class GroupRoutes {
         String one = GROUPS + "/{group}";
         return List.of(
                 Route.of(HttpMethods.GET, GROUPS, this::list).accountWide(),
-                change(HttpMethods.POST, one + "/drain", request -> change(request, groups::drain)),
-                change(HttpMethods.POST, one + "/undrain", request -> change(request, groups::undrain)),
-                change(
+                forOperators(HttpMethods.POST, one + "/drain", request -> change(request, groups::drain)),
+                forOperators(HttpMethods.POST, one + "/undrain", request -> change(request, groups::undrain)),
+                forOperators(
                                 HttpMethods.POST,
                                 one + "/recover",
                                 request -> change(request, group -> groups.recover(group, request.flag("force"))))
                         .query("force"),
-                change(HttpMethods.DELETE, one, this::remove),
+                forOperators(HttpMethods.DELETE, one, this::remove),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/move", this::move)
                         .accountWide()
                         .needs(Permission.CAN_SCALE)
                         .body(List.of(FIELD)));
-    }
-
-    private static Route change(HttpMethod method, String pattern, Route.Handler handler) {
-        return Route.of(method, pattern, request -> {
-                    NodeRoutes.requireGlobalKey(request);
-                    return handler.handle(request);
-                })
-                .accountWide()
-                .needs(Permission.values());
     }
 
     /** Gives a new database the group that the request names, or else the best one. */
@@ -99,8 +92,7 @@ final class GroupRoutes {
     private CompletionStage<HttpResponse> change(
             ApiRequest request, Function<GroupView, CompletionStage<Done>> change) {
         return find(request)
-                .thenCompose(change)
-                .thenCompose(done -> find(request))
+                .thenCompose(group -> change.apply(group).thenCompose(done -> groups.withCurrentState(group)))
                 .thenApply(group -> Responses.json(StatusCodes.ACCEPTED, group));
     }
 
@@ -110,13 +102,10 @@ final class GroupRoutes {
     }
 
     private CompletionStage<GroupView> find(ApiRequest request) {
-        Optional<SafekeeperGroup> wanted = SafekeeperGroup.parse(request.path("group"));
-        return groups.list()
-                .thenApply(all -> all.stream()
-                        .filter(group -> wanted.equals(Optional.of(group.group())))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                ApiError.notFound("there is no such Safekeeper group: GET " + GROUPS + " lists them")));
+        Supplier<ApiError> missing =
+                () -> ApiError.notFound("there is no such Safekeeper group: GET " + GROUPS + " lists them");
+        return groups.find(SafekeeperGroup.parse(request.path("group")).orElseThrow(missing))
+                .thenApply(found -> found.orElseThrow(missing));
     }
 
     private CompletionStage<HttpResponse> move(ApiRequest request) {

@@ -78,26 +78,27 @@ final class NodeRoutes {
         return List.of(
                 Route.of(HttpMethods.GET, "/v2/nodes", this::list).accountWide(),
                 Route.of(HttpMethods.GET, "/v2/nodes/storage", this::storage).accountWide(),
-                Route.of(HttpMethods.POST, "/v2/nodes/tokens", this::createToken)
-                        .accountWide()
-                        .needs(Permission.values())
+                forOperators(HttpMethods.POST, "/v2/nodes/tokens", this::createToken)
                         .body(List.of("roles", "expires_at")),
                 Route.of(HttpMethods.POST, "/v2/nodes", this::join)
                         .open()
                         .body(List.of("token", "roles", "host", "gateway_host", "requests")),
-                change(HttpMethods.POST, "/v2/nodes/{node}/drain", Change.DRAIN),
-                change(HttpMethods.POST, "/v2/nodes/{node}/undrain", Change.UNDRAIN),
-                change(HttpMethods.DELETE, "/v2/nodes/{node}", Change.REMOVE));
+                forOperators(HttpMethods.POST, "/v2/nodes/{node}/drain", request -> change(request, Change.DRAIN)),
+                forOperators(HttpMethods.POST, "/v2/nodes/{node}/undrain", request -> change(request, Change.UNDRAIN)),
+                forOperators(HttpMethods.DELETE, "/v2/nodes/{node}", request -> change(request, Change.REMOVE)));
     }
 
-    private Route change(HttpMethod method, String pattern, Change change) {
-        return Route.of(method, pattern, request -> change(request, change))
+    /** Returns a route that changes the cluster. It needs a global key with all permissions. */
+    static Route forOperators(HttpMethod method, String pattern, Route.Handler handler) {
+        return Route.of(method, pattern, request -> {
+                    requireGlobalKey(request);
+                    return handler.handle(request);
+                })
                 .accountWide()
                 .needs(Permission.values());
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Change change) {
-        requireGlobalKey(request);
         // Unlike the names of tenants, that of a node may have any characters.
         String name = URLDecoder.decode(request.path("node").replace("+", "%2B"), StandardCharsets.UTF_8);
         return nodes.change(name, change).thenApply(outcome -> switch (outcome) {
@@ -110,7 +111,7 @@ final class NodeRoutes {
         });
     }
 
-    static void requireGlobalKey(ApiRequest request) {
+    private static void requireGlobalKey(ApiRequest request) {
         // Only the early API has requests without a key here: they have shown the node's secret.
         if (request.caller().filter(key -> key.scope() != Scope.GLOBAL).isPresent()) {
             throw ApiError.forbidden(
@@ -127,9 +128,8 @@ final class NodeRoutes {
         return nodes.storage().thenApply(items -> Responses.json(StatusCodes.OK, Map.of("items", items)));
     }
 
-    /** Who has it may become a control node, which sees everything: so only those make one who do. */
+    /** A token can admit a control node, which sees all data. Only a key that sees all data may create one. */
     private CompletionStage<HttpResponse> createToken(ApiRequest request) {
-        requireGlobalKey(request);
         Optional<ApiKey> key = request.caller();
         Set<String> allowed = roles(request.body());
         Instant now = Instant.now();

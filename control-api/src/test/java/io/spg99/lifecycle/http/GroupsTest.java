@@ -122,6 +122,19 @@ class GroupsTest {
     }
 
     @Test
+    void aChangeAnswersWithTheGroupAsTheListShowsIt() {
+        groupOfNext(",\"safekeeper_group\":1");
+        groupOfNext(",\"safekeeper_group\":2");
+        seen.remove(new SafekeeperGroup(2));
+
+        TestApi.Answer drained = api.post(GROUPS + "/2/drain", "");
+
+        assertEquals("draining", drained.text("state"));
+        assertEquals(api.get(GROUPS).json().at("/items/1"), drained.json());
+        assertEquals(404, api.post(GROUPS + "/3/drain", "").status());
+    }
+
+    @Test
     void onlyOperatorsChooseAndChangeGroups() {
         TestApi tenant = api.with(api.post(
                         "/v2/keys",

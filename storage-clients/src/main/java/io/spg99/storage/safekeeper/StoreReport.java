@@ -35,6 +35,7 @@ public record StoreReport(
      */
     public record Room(long freeBytes, int timelines, boolean full) {
 
+        /** Describes a disk that is not full. This constructor stays because it was released. */
         public Room(long freeBytes, int timelines) {
             this(freeBytes, timelines, false);
         }

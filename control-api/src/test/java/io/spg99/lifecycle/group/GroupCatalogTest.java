@@ -1,0 +1,140 @@
+package io.spg99.lifecycle.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.CatalogConflict;
+import io.spg99.lifecycle.catalog.CatalogSettings;
+import io.spg99.lifecycle.catalog.GroupRows;
+import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.lang.reflect.Proxy;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks how often the Safekeeper groups use the catalog, and what they report of a failure. */
+class GroupCatalogTest {
+
+    private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
+
+    private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+    private final AtomicInteger reads = new AtomicInteger();
+    private final AtomicInteger clockReadings = new AtomicInteger();
+    private volatile Set<SafekeeperGroup> reporting = Set.of(SafekeeperGroup.FIRST);
+    private volatile Instant now = Instant.EPOCH;
+    private String url;
+    private Catalog catalog;
+
+    @BeforeEach
+    void openCatalog() throws SQLException {
+        SecureRandom random = new SecureRandom();
+        url = TestPostgres.freshDatabase();
+        catalog = Catalog.open(
+                new CatalogSettings(
+                        url, "postgres", "", 3, Duration.ofSeconds(3), 100, Duration.ZERO, 10, Duration.ZERO),
+                new MasterKey(new byte[MasterKey.BYTES], random),
+                random,
+                Clock.systemUTC());
+    }
+
+    @AfterEach
+    void close() {
+        kit.shutdownTestKit();
+        catalog.close();
+    }
+
+    @Test
+    void givenOneGroup_thenTheDrainerReadsOnceAMinute_untilAnotherGroupReports() {
+        startDrainer();
+        tickUntil(clockReadings, 6);
+        assertEquals(1, reads.get());
+
+        now = Instant.EPOCH.plusSeconds(60);
+        tickUntil(clockReadings, clockReadings.get() + 6);
+        assertEquals(2, reads.get());
+
+        reporting = Set.of(SafekeeperGroup.FIRST, SECOND);
+        tickUntil(reads, 4);
+    }
+
+    @Test
+    void givenASecondGroupThatIsSilent_thenTheDrainerKeepsReading() {
+        catalog.groups().use(SECOND).toCompletableFuture().join();
+        startDrainer();
+        tickUntil(reads, 3);
+    }
+
+    @Test
+    void theFirstUseOfAnUndrainedGroupRaisesTheVersion_andTheNextOneWritesNothing() throws SQLException {
+        catalog.groups()
+                .set(SECOND, GroupRows.State.ACTIVE)
+                .toCompletableFuture()
+                .join();
+        catalog.groups().use(SECOND).toCompletableFuture().join();
+        assertTrue(catalog.requiresFormat5().toCompletableFuture().join());
+
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            // From here on, each INSERT into these tables fails.
+            statement.execute("ALTER TABLE catalog.safekeeper_group ADD CHECK (false) NOT VALID");
+            statement.execute("ALTER TABLE catalog.migration ADD CHECK (false) NOT VALID");
+        }
+        catalog.groups().use(SECOND).toCompletableFuture().join();
+    }
+
+    @Test
+    void theErrorOfAMoveNamesItsCause() {
+        assertEquals("no room", GroupDrainer.why(new CompletionException(new CatalogConflict("no room"))));
+        assertEquals(
+                "the move failed: java.sql.SQLException: bad row",
+                GroupDrainer.why(new CompletionException(new SQLException("bad row"))));
+    }
+
+    private void startDrainer() {
+        GroupWatch watch = new GroupWatch() {
+            @Override
+            public Set<SafekeeperGroup> reporting() {
+                return reporting;
+            }
+
+            @Override
+            public void expect(Set<SafekeeperGroup> groups) {
+                reads.incrementAndGet();
+            }
+        };
+        Histories unused = (Histories) Proxy.newProxyInstance(
+                Histories.class.getClassLoader(),
+                new Class<?>[] {Histories.class},
+                (proxy, method, arguments) -> fail("no database should move"));
+        kit.spawn(GroupDrainer.create(catalog, unused, watch, () -> {
+            clockReadings.incrementAndGet();
+            return now;
+        }));
+    }
+
+    private void tickUntil(AtomicInteger counter, int wanted) {
+        Awaitility.await("the drainer's ticks").atMost(Duration.ofMinutes(1)).until(() -> {
+            ManualTime.get(kit.system()).timePasses(Duration.ofSeconds(3));
+            return counter.get() >= wanted;
+        });
+    }
+}

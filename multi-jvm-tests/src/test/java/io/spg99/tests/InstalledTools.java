@@ -30,7 +30,12 @@ public final class InstalledTools {
         return release("previous");
     }
 
-    /** The same for the last release with data format 2, which has neither branches nor a recovery from the bucket. */
+    /** Does the same for the last release with data format 3, which has no scrubber and no Safekeeper groups. */
+    public static String releaseOfFormatThree() throws IOException {
+        return release("format-3");
+    }
+
+    /** Does the same for the last release with data format 2, which has neither branches nor a recovery from the bucket. */
     public static String releaseOfFormatTwo() throws IOException {
         return release("format-2");
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.InstalledTools;
 import io.spg99.tests.cluster.ThreeMachines.FailureDetector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,47 +84,55 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
-    @Tag("share-6")
+    @Tag("share-12")
     @Order(4)
-    void whenTheClusterIsUpgradedFromThePreviousReleaseAndGetsASecondGroup_thenNothingIsLost() throws Exception {
-        Upgrade.backAndForth(cluster);
+    void whenTheClusterIsUpgradedFromThePreviousRelease_thenNothingIsLost() throws Exception {
+        Upgrade.backAndForth(cluster, InstalledTools.previousRelease(), "previous");
+    }
+
+    @Test
+    @LongRunning
+    @Tag("share-6")
+    @Order(5)
+    void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {
+        Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatThree(), "upgraded");
         new SecondGroup(cluster).addUseAndRemove();
     }
 
     @Test
-    @Order(5)
+    @Order(6)
     void whenSixFaultsComeAndGo_thenHealthTheConsoleAndAlertsNameEachWithItsMachine() throws Exception {
         new SixFaults(cluster).causeAndEnd();
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
         cluster.configureShippedFailureDetector();
         new PowerFailure(cluster).survive();
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         cluster.runWithShippedFailureDetector();
         new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
-    @Order(10)
+    @Order(11)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

@@ -3,7 +3,6 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.spg99.tests.InstalledTools;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
@@ -32,12 +31,11 @@ final class Upgrade {
         this.commands = TypedCommand.below("upgrades.md", "## Upgrade a cluster");
     }
 
-    /** Gives all machines the previous release and then this build, while clients use any Gateway that runs. */
-    static void backAndForth(ThreeMachines cluster) throws Exception {
-        List<Upgrade> upgrades = List.of(
-                new Upgrade(cluster, Optional.of(InstalledTools.previousRelease())),
-                new Upgrade(cluster, Optional.empty()));
-        try (Ledger ledger = cluster.startLedger("upgraded", 1, 2, 3)) {
+    /** Gives all machines an earlier release and then this build, while clients use any Gateway that runs. */
+    static void backAndForth(ThreeMachines cluster, String release, String database) throws Exception {
+        List<Upgrade> upgrades =
+                List.of(new Upgrade(cluster, Optional.of(release)), new Upgrade(cluster, Optional.empty()));
+        try (Ledger ledger = cluster.startLedger(database, 1, 2, 3)) {
             for (Upgrade upgrade : upgrades) {
                 for (int machine : ThreeMachines.ALL) {
                     upgrade.stop(machine);
@@ -45,7 +43,7 @@ final class Upgrade {
                     ledger.awaitProgress(20);
                 }
             }
-            cluster.finish(ledger, "upgraded");
+            cluster.finish(ledger, database);
             assertTrue(Set.of(GOING).containsAll(ledger.failures().keySet()), ledger.failures()::toString);
         }
     }

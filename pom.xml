@@ -6,7 +6,7 @@
 
   <groupId>io.spg99</groupId>
   <artifactId>spg99</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>SPG99</name>
   <description>Serverless PostgreSQL on stock PostgreSQL 17</description>
@@ -44,7 +44,7 @@
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <!-- 2.2.0 depends on a release candidate of Reactor. -->
     <mcp.version>2.0.1</mcp.version>
-    <postgres-binaries.version>17.11.0</postgres-binaries.version>
+    <postgres-binaries.version>17.12.0</postgres-binaries.version>
     <spotless.version>3.11.0</spotless.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>

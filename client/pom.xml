@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.spg99</groupId>
     <artifactId>spg99</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>client</artifactId>
   <description>The command line client of HTTP API v2: small, so that it starts at once</description>
@@ -60,6 +60,26 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>remove-old-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/../distribution/remove-old-jars.sh</argument>
+                <argument>${project.build.directory}/dist</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <!-- What the launcher runs: every jar in one directory. -->
         <groupId>org.apache.maven.plugins</groupId>

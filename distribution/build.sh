@@ -57,13 +57,15 @@ cp -R "$home/docs" "$stage/$name/docs"
 copy . "$home/spg99" "$here/node.conf"
 # The chart has a link to the alert rules.
 cp -RL "$here/kubernetes" "$stage/$name/kubernetes"
+sed -i -E "s/^(version|appVersion): .*/\1: $version/" "$stage/$name/kubernetes/spg99/Chart.yaml"
 copy monitoring "$home"/monitoring/*
 if [ "$kind" = full ]; then
     mkdir "$stage/$name/postgres"
     cp -RP "$here/target/postgres/build" "$stage/$name/postgres/conda-forge-17"
 fi
-# What the launcher knows it by: a name that changes with all that the JVM could have recorded.
-digest=$(cd "$stage/$name" && { ls lib client && cat spg99 lib/*-"$version".jar client/*-"$version".jar; } | sha256sum | cut -c 1-16)
+# The launcher records its class archives again when this file changes. The names of our jars have no commit.
+release=${version%%-*}
+digest=$(cd "$stage/$name" && { ls lib client && cat spg99 lib/*-"$release".jar client/*-"$release".jar; } | sha256sum | cut -c 1-16)
 echo "$version $digest" >"$stage/$name/RELEASE"
 
 # archive <directory> <argument>...

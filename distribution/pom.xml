@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.spg99</groupId>
     <artifactId>spg99</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.2.0</version>
   </parent>
   <artifactId>distribution</artifactId>
   <packaging>pom</packaging>
@@ -22,6 +22,9 @@
   <properties>
     <packages.skip>false</packages.skip>
     <packages.kind>small</packages.kind>
+    <version.file>target/version/spg99-version.txt</version.file>
+    <!-- This shell command runs a script with the version as its first argument. -->
+    <run.with.version>sh "$0" "$(cat ${version.file})" "$@"</run.with.version>
   </properties>
 
   <build>
@@ -59,11 +62,59 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The packages are made of the same jars. -->
+        <!-- Only this jar names the commit. No module depends on it, so a new commit compiles nothing. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>version</id>
+            <phase>package</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classesDirectory>${project.build.directory}/version</classesDirectory>
+              <classifier>version</classifier>
+              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
+            <id>remove-old-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/remove-old-jars.sh</argument>
+                <argument>${project.build.directory}/dist</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>version</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/version.sh</argument>
+                <argument>${project.version}</argument>
+                <argument>${version.file}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The packages are made of the same jars. -->
             <id>packages</id>
             <phase>package</phase>
             <goals>
@@ -73,8 +124,9 @@
               <skip>${packages.skip}</skip>
               <executable>sh</executable>
               <arguments>
+                <argument>-c</argument>
+                <argument>${run.with.version}</argument>
                 <argument>${project.basedir}/build.sh</argument>
-                <argument>${project.version}</argument>
                 <argument>${project.build.outputTimestamp}</argument>
                 <argument>${project.build.directory}/packages</argument>
                 <argument>${packages.kind}</argument>
@@ -137,8 +189,9 @@
                 <configuration>
                   <executable>sh</executable>
                   <arguments>
+                    <argument>-c</argument>
+                    <argument>${run.with.version}</argument>
                     <argument>${project.basedir}/image/build.sh</argument>
-                    <argument>${project.version}</argument>
                     <argument>${project.build.outputTimestamp}</argument>
                     <argument>${project.build.directory}/packages</argument>
                   </arguments>

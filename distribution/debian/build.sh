@@ -1,7 +1,7 @@
 # Makes the Debian package of what is staged; read by ../build.sh. An ar archive of two tars, for which no tool of Debian is needed.
 
-# A release comes after its snapshots.
-debian_version=$(printf '%s' "$version" | sed 's/-SNAPSHOT$/~SNAPSHOT/')
+# For dpkg, a tilde sorts as SemVer's first hyphen does, and a hyphen would begin Debian's own revision.
+debian_version=$(printf '%s' "$version" | sed 's/-/~/; s/-/./g')
 root=$stage/root
 control=$stage/control
 mkdir -p "$root/usr/lib" "$root/usr/bin" "$root/usr/lib/systemd/system" "$root/usr/share/doc" "$root/etc/spg99" "$control"
@@ -18,7 +18,9 @@ ln -s ../lib/spg99/spg99 "$root/usr/bin/spg99"
 
 cp "$here/debian/postinst" "$here/debian/prerm" "$here/debian/postrm" "$control"
 echo /etc/spg99/node.conf >"$control/conffiles"
-sed -e "s/@VERSION@/$debian_version/" -e "s/@SIZE@/$(du -sk "$root" | cut -f 1)/" \
+# The size is that of the archive, because the answer of du depends on the file system.
+archive "$root" . >"$stage/data.tar"
+sed -e "s/@VERSION@/$debian_version/" -e "s/@SIZE@/$(($(wc -c <"$stage/data.tar") / 1024))/" \
     -e "s/^Architecture: all/Architecture: $debian_architecture/" "$here/debian/control" >"$control/control"
 
 # member <name> <file>
@@ -31,7 +33,6 @@ member() {
 
 echo 2.0 >"$stage/debian-binary"
 archive "$control" . | gzip --no-name >"$stage/control.tar.gz"
-archive "$root" . >"$stage/data.tar"
 {
     printf '!<arch>\n'
     member debian-binary "$stage/debian-binary"

@@ -96,8 +96,9 @@ cat >"$work/load/config.json" <<END
 END
 config=$(sha256sum "$work/load/config.json" | cut -d ' ' -f 1)
 mv "$work/load/config.json" "$work/load/$config.json"
+# The chart of a clone asks for the second tag, because it does not know the commit.
 cat >"$work/load/manifest.json" <<END
-[{"Config": "$config.json", "RepoTags": ["spg99:$version", "spg99:latest"], "Layers": ["$first.tar", "$second.tar", "$third.tar"]}]
+[{"Config": "$config.json", "RepoTags": ["spg99:$version", "spg99:${version%%-*}", "spg99:latest"], "Layers": ["$first.tar", "$second.tar", "$third.tar"]}]
 END
 tar --create --directory="$work/load" --format=gnu --sort=name --mtime="$time" --owner=0 --group=0 --numeric-owner . |
     gzip --no-name --fast >"$out/spg99-$version-image-$architecture.tar.gz"

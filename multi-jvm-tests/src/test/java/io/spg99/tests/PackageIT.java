@@ -192,6 +192,11 @@ class PackageIT {
                 .start();
         try (DevProcess dev = DevProcess.ready(launched, elsewhere.resolve(".spg99"))) {
             run(launcher, "db", "create", "demo/shop");
+            assertEquals(
+                    Optional.of("spg99 " + version()),
+                    run(launcher, "--version").lines().findFirst());
+            String nodes = run(launcher, "nodes");
+            assertTrue(nodes.contains(version()), nodes);
             // The guard is built with the package.
             String libraries = query(dev, "SHOW shared_preload_libraries");
             assertTrue(libraries.contains("spg99_guard"), libraries);
@@ -240,7 +245,23 @@ class PackageIT {
         for (Path file : files(chart).stream().filter(Files::isRegularFile).toList()) {
             Path packaged = kubernetes.resolve("spg99").resolve(chart.relativize(file));
             assertFalse(Files.isSymbolicLink(packaged), packaged::toString);
-            assertEquals(-1, Files.mismatch(file, packaged), packaged::toString);
+            String expected = Files.readString(file);
+            if (file.endsWith("Chart.yaml")) {
+                expected = expected.replaceAll("(?m)^(version|appVersion): .*", "$1: " + version());
+            }
+            assertEquals(expected, Files.readString(packaged), packaged::toString);
         }
+    }
+
+    @Test
+    void debiansPackageNamesItsCommit_andSortsBetweenEarlierAndLaterBuilds() throws Exception {
+        assumeTrue(Program.succeeds("dpkg-deb", "--version"), "dpkg-deb is not installed");
+        String debian =
+                run("dpkg-deb", "--field", made(".deb").toString(), "Version").strip();
+
+        assertTrue(debian.matches("[0-9.]+~\\d{14}\\.([0-9a-f]{8}(\\.modified)?|unknown)"), debian);
+        assertEquals(version().replaceFirst("-", "~").replace('-', '.'), debian);
+        run("dpkg", "--compare-versions", debian, "gt", "0.1.0~SNAPSHOT");
+        run("dpkg", "--compare-versions", debian, "lt", debian.replaceFirst("~.*", "~29990101000000.00000000"));
     }
 }

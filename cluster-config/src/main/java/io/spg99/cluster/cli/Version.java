@@ -1,14 +1,13 @@
 package io.spg99.cluster.cli;
 
-import java.util.Objects;
+import io.spg99.cluster.node.BuildVersion;
 import picocli.CommandLine.IVersionProvider;
 
-/** The version that Maven wrote into the jar. */
+/** Answers {@code spg99 --version}. */
 final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
-        String version =
-                Objects.requireNonNullElse(Main.class.getPackage().getImplementationVersion(), "(not packaged)");
+        String version = BuildVersion.read().orElse("(not packaged)");
         return new String[] {"spg99 " + version, "Java " + Runtime.version()};
     }
 }

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -33,9 +32,8 @@ final class Membership {
     /** Among a member's own settings: the port of its Gateway. */
     static final String GATEWAY_PORT = "spg99.member-gateway-port";
 
-    /** Nodes of two versions work side by side while one after the other is replaced: shards go to the newer ones. */
-    private static final String VERSION =
-            Objects.requireNonNullElse(Membership.class.getPackage().getImplementationVersion(), "0.0.0");
+    /** The list of nodes shows this version. Members learn what another one can do from its roles instead. */
+    private static final String VERSION = BuildVersion.read().orElse("0.0.0");
 
     /** Less than the 10 s in which a stop is promised to be over. */
     private static final Duration HALT_AFTER = Duration.ofMillis(9500);

@@ -239,6 +239,9 @@ class ConsolePagesIT {
                 ".machine[data-state=up] h3",
                 dev.api().get("/v2/nodes").body().at("/items/0/name").asText());
         browser.see(".machine .gauges", " free of ");
+        browser.see(
+                ".machine .facts",
+                dev.api().get("/v2/nodes").body().requiredAt("/items/0/version").asText());
         browser.see(".safekeepers td", "Reachable");
         browser.see(".groups td", "3 of 3");
         assertEquals(List.of(), browser.complaints());

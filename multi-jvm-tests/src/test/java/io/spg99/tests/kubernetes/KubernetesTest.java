@@ -2,6 +2,7 @@ package io.spg99.tests.kubernetes;
 
 import static io.spg99.tests.kubernetes.Workstation.part;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,6 +37,16 @@ class KubernetesTest {
         return objects.values().stream()
                 .flatMap(object -> object.findValuesAsText(field).stream())
                 .collect(Collectors.toSet());
+    }
+
+    @Test
+    void theChartOfACloneWarnsThatItsImageTagNamesNoCommit() throws Exception {
+        String install = "install --dry-run=client";
+        assertTrue(workstation.helm("db", install, BUCKET).success().contains("names no commit"));
+        assertFalse(workstation
+                .helm("db", install, BUCKET, "image.tag=0.2.0-20261229044644-1861017e")
+                .success()
+                .contains("names no commit"));
     }
 
     @Test

@@ -21,6 +21,7 @@
     <module>storage-nodes</module>
     <module>pg-wire</module>
     <module>gateway-actors</module>
+    <module>database-settings</module>
     <module>lifecycle-actors</module>
     <module>console</module>
     <module>control-api</module>
@@ -424,6 +425,11 @@
       <dependency>
         <groupId>io.spg99</groupId>
         <artifactId>storage-nodes</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.spg99</groupId>
+        <artifactId>database-settings</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

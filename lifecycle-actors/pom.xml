@@ -13,6 +13,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.spg99</groupId>
+      <artifactId>database-settings</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-typed_${scala.binary}</artifactId>
     </dependency>

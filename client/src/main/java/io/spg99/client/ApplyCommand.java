@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.Change.Kind;
+import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -81,6 +82,7 @@ final class ApplyCommand {
     private static List<Change> differences(Api api, DesiredState wanted, boolean prune) {
         Map<String, Json> tenants = byName(api.all("/v2/tenants"));
         List<Change> changes = new ArrayList<>();
+        Map<String, Json> defaults = wanted.resetsAny() ? defaults(api) : Map.of();
         List<Change> deletions = new ArrayList<>();
         for (DesiredState.Tenant tenant : wanted.tenants()) {
             String path = Api.path("v2", "tenants", tenant.name(), "dbs");
@@ -94,7 +96,7 @@ final class ApplyCommand {
                 databases.putAll(byName(api.all(path)));
             }
             for (DesiredState.Database database : tenant.databases()) {
-                difference(tenant.name(), database, databases.remove(database.name()))
+                difference(tenant.name(), withDefaults(database, defaults), databases.remove(database.name()))
                         .ifPresent(changes::add);
             }
             // A file cannot declare a branch, so its silence about one means nothing.
@@ -109,6 +111,26 @@ final class ApplyCommand {
             living(tenants).forEach(name -> changes.add(tenantDeletion(api, name)));
         }
         return changes;
+    }
+
+    /** An operator can change some defaults. An older server does not list them, so the declared ones are used. */
+    private static Map<String, Json> defaults(Api api) {
+        Map<String, Json> listed = byName(
+                api.find("/v2/database-settings").orElse(Json.NULL).get("items").items());
+        Map<String, Json> defaults = new LinkedHashMap<>();
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");
+            String text = value.isNull() ? setting.defaultValue() : value.text();
+            defaults.put(setting.field(), SettingValues.json(setting, text));
+        }
+        return defaults;
+    }
+
+    /** Replaces each null with its value, so that a second run finds nothing to change. */
+    private static DesiredState.Database withDefaults(DesiredState.Database database, Map<String, Json> defaults) {
+        Map<String, Json> settings = new LinkedHashMap<>(database.settings());
+        settings.replaceAll((field, value) -> value.isNull() ? defaults.getOrDefault(field, value) : value);
+        return new DesiredState.Database(database.name(), settings);
     }
 
     private static Change tenantDeletion(Api api, String name) {

@@ -25,7 +25,7 @@ final class BranchCommands {
                 .option("--reset", "If the branch exists, replace its data without asking, and apply the settings.")
                 .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
                 .option("--keep-passwords", KEEP_PASSWORDS);
-        return Watch.always(DatabaseCommands.settable(PrepareOptions.addTo(command)))
+        return Watch.always(SettingOptions.addTo(PrepareOptions.addTo(command)))
                 .examples(
                         "acme/shop preview",
                         "acme/shop pr-42 --reset --expires 12h",
@@ -49,8 +49,7 @@ final class BranchCommands {
         Optional<Json> source = call.api().getIfAllowed(parent.path());
         source.ifPresent(database -> HistoryRetention.requireKnown(call, database));
         Moment moment = Moment.of(call);
-        Json body =
-                DatabaseCommands.settings(call).with("name", name.database()).with("from", from(call, parent, moment));
+        Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
         Optional<Json> existing = Optional.empty();
         Json made;
         if (RepeatedBranch.isWanted(call)) {

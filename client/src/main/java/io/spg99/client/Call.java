@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.Command.Option;
+import io.spg99.settings.Durations;
 import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -45,7 +45,7 @@ final class Cells {
         if (field.equals("prepared") && value.isObject()) {
             return preparation(value);
         }
-        if (field.equals(LimitSettings.WAL_RATE)) {
+        if (field.equals("max_wal_rate")) {
             return bytes(value.number()) + "/s";
         }
         if (field.endsWith("_bytes")) {

@@ -41,7 +41,7 @@ final class DatabaseCommands {
                         .option("--state STATE", "List only databases in this state, such as stopped, ready or error.")
                         .option("--watch", WATCH)
                         .examples("", "acme --state ready"),
-                settable(Watch.optional(Command.of(
+                SettingOptions.addTo(Watch.optional(Command.of(
                                 "db create",
                                 "TENANT/DB",
                                 "Create a database. It starts at the first connection.",
@@ -51,18 +51,20 @@ final class DatabaseCommands {
                 Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
                         .option("--watch", WATCH)
                         .examples("acme/shop", "acme/shop -o json"),
-                settable(Watch.optional(Command.of(
+                SettingOptions.addTo(Watch.optional(Command.of(
                                 "db set",
                                 "TENANT/DB",
                                 "Change the settings of a database. Clients stay connected.",
                                 DatabaseCommands::set)))
+                        .option("--unset SETTINGS", "Reset these settings, with commas. This removes a limit.")
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",
-                                "acme/shop --history-retention 7d"),
+                                "acme/shop --history-retention 7d",
+                                "acme/shop --unset idle_timeout,max_profile"),
                 Watch.optional(Command.of(
                                 "db start",
                                 "TENANT/DB",
@@ -108,7 +110,7 @@ final class DatabaseCommands {
 
     /** The action is a lambda, because a method reference would load its class at the start of every command. */
     private static Command importCommand() {
-        return settable(Command.of(
+        return SettingOptions.addTo(Command.of(
                                 "db import",
                                 "TENANT/DB",
                                 "Copy a PostgreSQL database into a new database.",
@@ -146,22 +148,6 @@ final class DatabaseCommands {
                         .option("--abort", "Give up instead: stop following, and clean the source.")
                         .option("--from SOURCE", "Reach the source with this connection string, not the import's."))
                 .examples("acme/shop", "acme/shop --abort");
-    }
-
-    static Command settable(Command command) {
-        return command.option("--size PROFILE", "The size of the database.")
-                .option("--idle-timeout TIME", "Stop the database after this long without use: 30s, 5m, 1h, never.")
-                .option("--min-profile PROFILE", "The smallest size for autoscaling (default: the size).")
-                .option("--max-profile PROFILE", "The largest size for autoscaling (default: L5).")
-                .option("--autoscale on|off", "Whether the size follows the load.")
-                .option("--pool-mode transaction|session", "How long a client keeps a server connection.")
-                .option("--replicas N", "The most read replicas that may run: 0 to 5 (default: 0).")
-                .option("--logical-replication on|off", "Whether consumers may stream changes. Off drops all slots.")
-                .option("--max-storage-bytes SIZE", "The most that tables and indexes may take: 10GB, 512MiB, none.")
-                .option("--max-wal-rate RATE", "The most WAL that it may write: 20MB/s, none.")
-                .option("--allowed-addresses LIST", "The client addresses or CIDR ranges, with commas; or any.")
-                .option("--history-retention TIME", "How far back it can be restored: 0, 12h, up to 35d (default: 1d).")
-                .option("--expires TIME", "When it is deleted: a time, a duration such as 2d, or never.");
     }
 
     private static void list(Call call) {
@@ -211,35 +197,6 @@ final class DatabaseCommands {
         return databases;
     }
 
-    static Json settings(Call call) {
-        Json settings = Json.object();
-        for (String option : List.of("--size", "--min-profile", "--max-profile", "--pool-mode")) {
-            call.value(option)
-                    .ifPresent(value -> settings.with(
-                            option.substring(2).replace('-', '_'),
-                            option.equals("--pool-mode") ? value : value.toUpperCase(Locale.ROOT)));
-        }
-        // Other values go to the server unchanged: it accepts 'never' and refuses the rest.
-        call.value("--idle-timeout")
-                .ifPresent(text -> settings.with(
-                        "idle_timeout",
-                        Durations.parse(text).map(Durations::format).orElse(text)));
-        call.value("--autoscale").ifPresent(value -> settings.with("autoscale", value.equals("on")));
-        ReaderSettings.addTo(settings, call);
-        LimitSettings.addTo(settings, call);
-        call.value("--allowed-addresses")
-                .ifPresent(text -> settings.with("allowed_addresses", addresses(Stream.of(text))));
-        call.value("--history-retention").ifPresent(text -> settings.with(HistoryRetention.FIELD, retention(text)));
-        call.value("--expires").ifPresent(text -> settings.with("expires_at", expiry(call, text)));
-        return settings;
-    }
-
-    private static String retention(String text) {
-        return HistoryRetention.parse(text)
-                .orElseThrow(() ->
-                        Failure.wrongCall("--history-retention %s: must be %s".formatted(text, HistoryRetention.RULE)));
-    }
-
     static Json expiry(Call call, String text) {
         if (text.strip().equalsIgnoreCase("never")) {
             return Json.NULL;
@@ -251,19 +208,9 @@ final class DatabaseCommands {
         return Json.of(Times.from(call.api().now()).after("--expires", text).toString());
     }
 
-    /** Each text may have several ranges with commas between them. The word "any" alone is the empty list. */
-    static Json addresses(Stream<String> texts) {
-        List<String> ranges =
-                texts.flatMap(text -> Stream.of(text.strip().split("[,\\s]+"))).toList();
-        return Json.list(
-                ranges.equals(List.of("any"))
-                        ? List.of()
-                        : ranges.stream().map(Json::of).toList());
-    }
-
     private static void create(Call call) {
         DatabaseName name = call.database();
-        Json body = settings(call).with("name", name.database());
+        Json body = SettingOptions.read(call).with("name", name.database());
         call.value("--group").ifPresent(group -> body.with(GroupCommands.FIELD, group));
         Json made = call.api().post(name.listPath(), body);
         call.caller().say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
@@ -283,19 +230,17 @@ final class DatabaseCommands {
     }
 
     private static void set(Call call) {
-        Json settings = settings(call);
+        Json settings = SettingOptions.read(call);
         if (call.has("--postgres-build")) {
             RestoreCommands.moveToBuild(call, settings);
             return;
         }
         if (settings.fields().isEmpty()) {
-            throw Failure.wrongCall("nothing to set: name at least one of --size, --idle-timeout, --min-profile,"
-                    + " --max-profile, --autoscale, --pool-mode, --history-retention, --expires,"
-                    + " --allowed-addresses, --replicas, --logical-replication, --max-storage-bytes,"
-                    + " --max-wal-rate, --postgres-build");
+            throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
+                    + ", --unset, --postgres-build");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
-        if (Stream.of("--size", "--autoscale", "--min-profile", "--max-profile").anyMatch(call::has)) {
+        if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
             sayLimits(call, call.database(), changed);
         }
         finish(

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 
 /** Prints one database. A table starts with its state, size and settings; JSON and YAML have all fields unchanged. */
@@ -27,15 +28,15 @@ final class DatabaseSummary {
             "idle_timeout",
             "pool_mode",
             "allowed_addresses",
-            ReaderSettings.LOGICAL,
-            ReaderSettings.REPLICAS,
+            "logical_replication",
+            "replicas",
             "replicas_running",
             "replica_lag_seconds",
             "active_connections",
             "storage_bytes",
             "history_bytes",
-            LimitSettings.STORAGE,
-            LimitSettings.WAL_RATE,
+            "max_storage_bytes",
+            "max_wal_rate",
             HistoryRetention.FIELD,
             "archive_lag_seconds",
             "last_used_at");
@@ -85,6 +86,15 @@ final class DatabaseSummary {
                 summary.with(field, isSize ? Json.of(Size.described(value.text())) : value);
             }
         }
+        // A setting without a place in FIELDS comes last, unless it has its default.
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            Json value = database.get(setting.field());
+            if (!FIELDS.contains(setting.field())
+                    && !value.isNull()
+                    && !value.text().equals(setting.defaultValue())) {
+                summary.with(setting.field(), value);
+            }
+        }
         return summary;
     }
 
@@ -95,9 +105,8 @@ final class DatabaseSummary {
             case "scale_state" -> !database.get(field).text().equals("STEADY");
             case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
             case "allowed_addresses" -> !database.get(field).items().isEmpty();
-            case ReaderSettings.REPLICAS, "replicas_running" ->
-                database.get(ReaderSettings.REPLICAS).number() > 0;
-            case "restoring", ReaderSettings.LOGICAL -> database.get(field).isTrue();
+            case "replicas", "replicas_running" -> database.get("replicas").number() > 0;
+            case "restoring", "logical_replication" -> database.get(field).isTrue();
             default -> true;
         };
     }

@@ -1,17 +1,15 @@
 package io.spg99.client;
 
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
 import java.io.IOException;
 import java.io.StringReader;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
@@ -29,39 +27,27 @@ import org.yaml.snakeyaml.nodes.Tag;
  */
 record DesiredState(List<Tenant> tenants) {
 
-    /** The names are the same in the file and in the API. */
-    static final List<String> SETTINGS = List.of(
-            "size",
-            "idle_timeout",
-            "min_profile",
-            "max_profile",
-            "autoscale",
-            "pool_mode",
-            HistoryRetention.FIELD,
-            "allowed_addresses",
-            ReaderSettings.REPLICAS,
-            ReaderSettings.LOGICAL,
-            LimitSettings.STORAGE,
-            LimitSettings.WAL_RATE);
-
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$-]{0,62}");
 
     /** The Gateway's admin console and the agent's database have these names. */
     private static final Set<String> RESERVED = Set.of("spg99", "spg99-agent");
-
-    private static final Duration MIN_IDLE_TIMEOUT = Duration.ofSeconds(1);
-    private static final Duration MAX_IDLE_TIMEOUT = Duration.ofDays(365);
 
     /** Tabs are taken as editors show them most often; only that they are used alike in all of a file matters. */
     private static final int TAB = 8;
 
     record Tenant(String name, List<Database> databases) {}
 
-    /** @param settings those that the file names, as the API takes them */
+    /** @param settings those that the file names, as the API takes them; null resets one */
     record Database(String name, Map<String, Json> settings) {}
 
     /** A mapping or a name in the file, and where it is. */
     private record Entry(String name, Node content, int line) {}
+
+    boolean resetsAny() {
+        return tenants.stream()
+                .flatMap(tenant -> tenant.databases().stream())
+                .anyMatch(database -> database.settings().containsValue(Json.NULL));
+    }
 
     static DesiredState parse(byte[] file) {
         // Text from a web page has no-break spaces, which YAML does not take for space. No value here has one.
@@ -219,76 +205,26 @@ record DesiredState(List<Tenant> tenants) {
     }
 
     private static Map<String, Json> settings(Node database) {
-        List<String> known = new ArrayList<>(List.of("name"));
-        known.addAll(SETTINGS);
         Map<String, Json> settings = new LinkedHashMap<>();
-        fields(database, known).forEach((field, value) -> {
-            if (!field.equals("name") && !isNothing(value)) {
-                settings.put(
-                        field,
-                        field.equals("allowed_addresses")
-                                ? addresses(value)
-                                : setting(field, text(value), line(value)));
+        fields(database, DatabaseSetting.fieldsAnd("name")).forEach((field, node) -> {
+            // Only a written null resets. A template leaves nothing after the colon if its variable is unset.
+            if (!isNothing(node) || !text(node).isEmpty()) {
+                DatabaseSetting.named(field).ifPresent(setting -> settings.put(field, value(setting, node)));
             }
         });
         return settings;
     }
 
-    private static Json addresses(Node node) {
-        Stream<Node> items = node instanceof SequenceNode list ? list.getValue().stream() : Stream.of(node);
-        return DatabaseCommands.addresses(items.map(DesiredState::text));
-    }
-
-    private static Json setting(String field, String text, int line) {
-        String word = text.toLowerCase(Locale.ROOT);
-        return switch (field) {
-            case ReaderSettings.REPLICAS -> {
-                Optional<Long> count = ReaderSettings.replicas(word);
-                require(count.isPresent(), line, field, ReaderSettings.REPLICAS_RULE, text);
-                yield Json.of(count.orElseThrow());
-            }
-            case "autoscale", ReaderSettings.LOGICAL -> {
-                boolean on = List.of("true", "yes", "on").contains(word);
-                require(on || List.of("false", "no", "off").contains(word), line, field, "on or off", text);
-                yield Json.of(on);
-            }
-            case LimitSettings.STORAGE, LimitSettings.WAL_RATE -> {
-                Optional<Json> limit = LimitSettings.parse(field, word);
-                require(limit.isPresent(), line, field, LimitSettings.rule(field), text);
-                yield limit.orElseThrow();
-            }
-            case "pool_mode" -> {
-                require(List.of("transaction", "session").contains(word), line, field, "transaction or session", text);
-                yield Json.of(word);
-            }
-            case "idle_timeout" -> {
-                Optional<Duration> duration = Durations.parse(word)
-                        .filter(time -> time.compareTo(MIN_IDLE_TIMEOUT) >= 0 && time.compareTo(MAX_IDLE_TIMEOUT) <= 0);
-                require(
-                        duration.isPresent() || word.equals("never"),
-                        line,
-                        field,
-                        "never, a duration like 30s, 5m or 1h30m, or a number of seconds, from 1 second to 365 days",
-                        text);
-                yield Json.of(duration.map(Durations::format).orElse(word));
-            }
-            case HistoryRetention.FIELD -> {
-                Optional<String> retention = HistoryRetention.parse(word);
-                require(retention.isPresent(), line, field, HistoryRetention.RULE, text);
-                yield Json.of(retention.orElseThrow());
-            }
-            default -> {
-                String profile = text.toUpperCase(Locale.ROOT);
-                require(Size.named(profile).isPresent(), line, field, Size.choices(), text);
-                yield Json.of(profile);
-            }
-        };
-    }
-
-    private static void require(boolean good, int line, String field, String rule, String actual) {
-        if (!good) {
-            throw wrong(line, "%s must be %s, not '%s'".formatted(field, rule, actual));
+    private static Json value(DatabaseSetting setting, Node node) {
+        if (isNothing(node)) {
+            return Json.NULL;
         }
+        String text = setting.type() instanceof ValueType.Addresses && node instanceof SequenceNode list
+                ? ValueType.Addresses.format(
+                        list.getValue().stream().map(DesiredState::text).toList())
+                : text(node);
+        String complaint = "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting), text);
+        return SettingValues.parse(setting, text).orElseThrow(() -> wrong(line(node), complaint));
     }
 
     /** Returns the fields of a mapping, which must be known and unique. A plain name or an empty node has none. */

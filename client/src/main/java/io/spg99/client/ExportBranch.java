@@ -74,7 +74,7 @@ final class ExportBranch implements AutoCloseable {
         if (ended) {
             throw Failure.failed("interrupted");
         }
-        Json body = DatabaseCommands.settings(call)
+        Json body = SettingOptions.read(call)
                 .with("name", name.database())
                 .with("from", BranchCommands.from(call, parent, moment))
                 .with("pool_mode", "session")

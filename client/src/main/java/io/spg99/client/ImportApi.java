@@ -49,7 +49,7 @@ final class ImportApi implements Platform {
     @Override
     public String create(String source) {
         String shown = Cells.plain(source.substring(Math.max(0, source.length() - SOURCE_LENGTH)));
-        Json body = DatabaseCommands.settings(call)
+        Json body = SettingOptions.read(call)
                 .with("name", name.database())
                 .with(FIELD, Json.object().with("source", shown));
         Api.Answer answer = call.api().send("POST", name.listPath(), body.line());

@@ -1,6 +1,7 @@
 package io.spg99.client;
 
 import io.spg99.client.Change.Kind;
+import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 
 /**
@@ -30,8 +31,15 @@ final class Preflight {
                     .about(change.title());
         }
         require(api, key, change, change.kind().permission);
-        if (deletesHistory(api, change)) {
-            require(api, key, change, Kind.DELETE_DATABASE.permission);
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            String field = setting.field();
+            if (change.kind() == Kind.CHANGE_DATABASE
+                    && setting.isGuarded()
+                    && change.body().has(field)) {
+                String before = api.get(change.path()).get(field).text();
+                SettingValues.guard(field, before, change.body().get(field).text())
+                        .ifPresent(guard -> require(api, key, change, guard.permission()));
+            }
         }
     }
 
@@ -40,14 +48,6 @@ final class Preflight {
             throw api.forbidden("this API key lacks a permission: use one with " + permission)
                     .about(change.title());
         }
-    }
-
-    private static boolean deletesHistory(Api api, Change change) {
-        return change.kind() == Kind.CHANGE_DATABASE
-                && change.body().has(HistoryRetention.FIELD)
-                && HistoryRetention.isShortened(
-                        api.get(change.path()).get(HistoryRetention.FIELD).text(),
-                        change.body().get(HistoryRetention.FIELD).text());
     }
 
     private static void checkPlan(Api api, List<Change> changes) {

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.Rule;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -37,9 +38,12 @@ final class SettingsChange {
     private SettingsChange(Json found, Map<String, Json> wanted) {
         this.found = found;
         this.sent = new LinkedHashMap<>(wanted);
-        this.wantedSize = Optional.ofNullable(wanted.get("size")).map(Json::text);
         this.autoscale =
                 wanted.getOrDefault("autoscale", found.get("autoscale")).isTrue();
+        sent.replace("size", Json.NULL, Json.of(autoscale ? limit("min_profile").orElse(SMALLEST) : SMALLEST));
+        // A limit that already follows the size needs no reset.
+        sent.entrySet().removeIf(entry -> entry.getValue().isNull() && isDefault(entry.getKey()));
+        this.wantedSize = Optional.ofNullable(sent.get("size")).map(Json::text);
         if (staysAutoscaled() && wantedSize.equals(Optional.of(found.get("size").text()))) {
             // Sending it would undo what the autoscaler has done since.
             sent.remove("size");
@@ -54,7 +58,7 @@ final class SettingsChange {
         return new SettingsChange(found, wanted);
     }
 
-    /** Has also the settings that do not differ: a limit that is not sent may move with the size. */
+    /** Includes the settings that do not differ, because a limit that is not sent may move with the size. */
     Json body() {
         Json body = Json.object();
         sent.forEach(body::with);
@@ -71,7 +75,7 @@ final class SettingsChange {
         result().forEach((field, value) -> {
             if (sent.containsKey(field)
                     || (autoscale && !value.equals(found.get(field).text()))) {
-                words.add(field + " " + shown(field, value));
+                words.add(field + " " + SettingValues.shown(field, value));
             }
         });
         return String.join(", ", words);
@@ -90,11 +94,11 @@ final class SettingsChange {
             if (before.equals(value)) {
                 return;
             }
-            String difference = "%s %s -> %s".formatted(field, shown(field, before), shown(field, value));
-            if (field.equals(HistoryRetention.FIELD) && HistoryRetention.isShortened(before, value)) {
-                named.add(difference + " (deletes older history)");
-            } else if (field.equals(ReaderSettings.LOGICAL) && before.equals("true")) {
-                named.add(difference + " (drops all slots)");
+            String difference = "%s %s -> %s"
+                    .formatted(field, SettingValues.shown(field, before), SettingValues.shown(field, value));
+            Optional<Rule.Guard> guard = SettingValues.guard(field, before, value);
+            if (guard.isPresent()) {
+                named.add(difference + " (" + guard.get().effect() + ")");
             } else if (sent.containsKey(field)) {
                 named.add(difference);
             } else if (autoscale) {
@@ -103,13 +107,6 @@ final class SettingsChange {
         });
         named.addAll(implied);
         return String.join(", ", named);
-    }
-
-    private static String shown(String field, String value) {
-        if (LimitSettings.isLimit(field)) {
-            return LimitSettings.shown(field, value);
-        }
-        return field.equals("allowed_addresses") && value.isEmpty() ? "any" : value;
     }
 
     private String before(String field, String wanted) {
@@ -176,6 +173,7 @@ final class SettingsChange {
         boolean kept = found.has(field) && !isDefault(field);
         return Optional.ofNullable(sent.get(field))
                 .or(() -> kept ? Optional.of(found.get(field)) : Optional.empty())
+                .filter(value -> !value.isNull())
                 .map(Json::text);
     }
 

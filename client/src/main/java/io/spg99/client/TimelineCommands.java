@@ -17,7 +17,7 @@ final class TimelineCommands {
                                 "List the timelines in the bucket that no database uses.",
                                 TimelineCommands::list)
                         .examples(""),
-                Watch.always(DatabaseCommands.settable(Command.of(
+                Watch.always(SettingOptions.addTo(Command.of(
                                 "timelines adopt",
                                 "ID TENANT/DB",
                                 "Create a database with the data of such a timeline.",
@@ -53,8 +53,7 @@ final class TimelineCommands {
     private static void adopt(Call call) {
         String id = call.argument(0);
         DatabaseName name = DatabaseName.parse(call.argument(1));
-        Json body =
-                DatabaseCommands.settings(call).with("tenant", name.tenant()).with("name", name.database());
+        Json body = SettingOptions.read(call).with("tenant", name.tenant()).with("name", name.database());
         Json made = call.api().post(Api.path("v2", "timelines", id, "adopt"), body);
         made.fields().keySet().removeAll(BranchCommands.LOGIN_FIELDS);
         Json database =

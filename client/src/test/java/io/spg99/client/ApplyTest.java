@@ -280,4 +280,16 @@ class ApplyTest {
                         file.replace("\\n", "\n").replace("\\t", "\t").getBytes(StandardCharsets.UTF_8)));
         assertTrue(String.valueOf(failure.getMessage()).contains(message), failure.getMessage());
     }
+
+    @Test
+    void aWrittenNullResetsASettingAndAMissingValueDoesNot() {
+        shop().with("max_storage_bytes", 1_000_000_000)
+                .with("history_retention", "7d")
+                .with("max_profile_chosen", true);
+
+        assertEquals("max_storage_bytes 1.0 GB -> none", shopChanges("max_storage_bytes: null"));
+        assertEquals("history_retention 7d -> 1d (deletes older history)", shopChanges("history_retention: ~"));
+        assertEquals("max_profile L1 -> default", shopChanges("size: null, min_profile: null, max_profile: null"));
+        assertEquals("", shopChanges("history_retention: "));
+    }
 }

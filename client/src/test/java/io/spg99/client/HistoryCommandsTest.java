@@ -117,7 +117,7 @@ class HistoryCommandsTest {
             db reset acme/shop --yes                | 1 | is not a branch
             db rotate acme/shop --yes               | 1 | 'spg99 tenant rotate acme'
             db set acme/shop --history-retention 7  | 2 | a duration with a unit
-            db set acme/shop --history-retention 6w | 2 | up to 35d
+            db set acme/shop --history-retention 6w | 2 | at most 35 days
             db set acme/shop --expires 7            | 2 | add a unit
             db delete acme/shop                     | 2 | Its branches stay, with their data: preview. Confirm with
             """)

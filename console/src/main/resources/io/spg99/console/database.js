@@ -11,14 +11,15 @@ import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
 import { localText, parseExpiry } from './moments.js';
-import { PROFILES, profileSize, profileText } from './profiles.js';
+import { profileSize, profileText } from './profiles.js';
 import { may } from './rights.js';
 import { ask, attempt, branchTagsView, copyButton, emptyView, failedView, loadingView, Refusal, say, shownState, stateView, update } from './ui.js';
-import { t } from './words.js';
+import { hasText, t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./types.js').Happening} Happening */
 /** @typedef {import('./types.js').DatabaseCredentials} Credentials */
+/** @typedef {import('./types.js').Setting} Setting */
 
 const REFRESH_MS = 5000;
 
@@ -70,12 +71,18 @@ const RECENT = 12;
 /** The way from one profile to another, in order. */
 const PHASES = ['PREPARING', 'FREEZING', 'DRAINING', 'STOPPING_OLD', 'STARTING_NEW', 'SWITCHING', 'COOLDOWN'];
 
-/** Returns a field of the settings' form as the API takes it. @param {FormData} form @param {string} name */
-function settingOf(form, name) {
+/** The settings that the server declares. @type {Setting[] | undefined} */
+let declared;
+
+/** The Replication tab has these settings. */
+const ELSEWHERE = ['replicas', 'logical_replication'];
+
+/** Returns a field as the API takes it. An empty field resets its setting. @param {HTMLInputElement} field */
+function settingOf({ name, type, checked, value }) {
   if (name !== 'expires_at') {
-    return name === 'autoscale' ? form.has(name) : form.get(name);
+    return type === 'checkbox' ? checked : value || null;
   }
-  const expiry = parseExpiry(String(form.get(name)), serverTime());
+  const expiry = parseExpiry(value, serverTime());
   if (expiry === undefined) {
     throw new Refusal(t('expiry_unreadable'));
   }
@@ -178,6 +185,8 @@ export class DatabasePage {
     clearTimeout(this.soon);
     const mine = ++this.asked;
     try {
+      // An older node lacks this route, so the next load tries again.
+      declared ??= (await get('/v2/database-settings').catch(() => undefined))?.items;
       const { value, tag } = await getTagged(this.path);
       if (mine !== this.asked && this.database) {
         return;
@@ -279,9 +288,6 @@ export class DatabasePage {
   /** @param {Database} database */
   tabsView(database) {
     const names = Object.keys(PARTS);
-    if (names.length === 0) {
-      return nothing;
-    }
     const here = addressOf(database);
     return html`<div class="tabs" role="navigation" aria-label=${database.name}>
       ${['', ...names].map(
@@ -399,66 +405,41 @@ export class DatabasePage {
     });
   }
 
+  /** @param {Record<string, any>} database @param {Setting} setting @param {boolean} fixed */
+  fieldView(database, { name, form, choices, default: reset }, fixed) {
+    const value = database[name === 'size' ? 'target_profile' : name];
+    const hint = hasText(`${name}_hint`) ? t(`${name}_hint`) : nothing;
+    if (form === 'on|off') {
+      return html`<label class="check"><input type="checkbox" name=${name} ?disabled=${fixed} .defaultChecked=${value} /><span>${t(name)}<small>${hint}</small></span></label>`;
+    }
+    if (choices.length > 0) {
+      return html`<label>${t(name)}<select name=${name} ?disabled=${fixed} .value=${this.edited ? noChange : asTyped(value)}>
+        ${choices.map((choice) => html`<option value=${choice} ?selected=${choice === value}>${profileText(t(choice))}</option>`)}
+        ${reset ? nothing : html`<option value="">${t('by_default')}</option>`}
+      </select><small>${hint}</small></label>`;
+    }
+    const isExpiry = name === 'expires_at';
+    const expiry = isExpiry && (this.touched.has(name) ? parseExpiry(this.expiry, serverTime())?.at : value);
+    const unit = { SIZE: 'MB', RATE: 'MB/s' }[form];
+    const text = value && unit ? `${value / 1e6} ${unit}` : value && isExpiry ? localText(Date.parse(value)) : [value].flat().join(', ');
+    return html`<label>${t(name)}<input name=${name} autocomplete="off" placeholder=${t(reset ?? '')} ?disabled=${fixed} .defaultValue=${text} /><small>
+      ${expiry ? html`<span class="problem">${t('expires_at_is', { moment: moment(expiry) })}</span>` : nothing} ${unit ? t('limit_hint') : hint}
+    </small></label>`;
+  }
+
   /** @param {Database} database */
   settingsView(database) {
     const fixed = !may('can_scale');
-    /** @param {string} name @param {string} value */
-    const profiles = (name, value) =>
-      html`<select name=${name} .value=${this.edited ? noChange : asTyped(value)} ?disabled=${fixed}>
-        ${PROFILES.map((profile) => html`<option value=${profile} ?selected=${profile === value}>${profileText(profile)}</option>`)}
-      </select>`;
-    /** @param {string} name @param {number | null} [bytes] */
-    const limit = (name, bytes, per = '') =>
-      html`<label
-          >${t(name)}<input name=${name} autocomplete="off" ?disabled=${fixed} .defaultValue=${bytes ? `${bytes / 1e6} MB${per}` : ''} /><small
-            >${t('limit_hint')}</small
-          ></label
-        >`;
     const onInput = (/** @type {Event} */ event) => {
       const { name, value } = /** @type {HTMLInputElement} */ (event.target);
       this.touched.add(name);
       this.expiry = name === 'expires_at' ? value : this.expiry;
       update();
     };
-    const expiry = this.touched.has('expires_at') ? parseExpiry(this.expiry, serverTime())?.at : database.expires_at;
     return html`<section class="card">
       <h2>${t('settings')}</h2>
       <form class="settings" @input=${onInput} @submit=${(/** @type {SubmitEvent} */ event) => this.save(event)}>
-        <label>${t('size')}${profiles('size', database.target_profile)}<small>${t('size_hint')}</small></label>
-        <label
-          >${t('idle_timeout')}<input name="idle_timeout" required autocomplete="off" ?disabled=${fixed} .defaultValue=${database.idle_timeout} /><small
-            >${t('idle_timeout_hint')}</small
-          ></label
-        >
-        <label>${t('min_profile')}${profiles('min_profile', database.min_profile)}</label>
-        <label>${t('max_profile')}${profiles('max_profile', database.max_profile)}</label>
-        <label class="check"
-          ><input type="checkbox" name="autoscale" ?disabled=${fixed} .defaultChecked=${database.autoscale} /><span
-            >${t('autoscale')}<small>${t('autoscale_hint')}</small></span
-          ></label
-        >
-        <label
-          >${t('pool_mode')}<select name="pool_mode" ?disabled=${fixed}>
-            ${['transaction', 'session'].map((mode) => html`<option value=${mode} ?selected=${mode === database.pool_mode}>${t(mode)}</option>`)}</select
-          ><small>${t('pool_mode_hint')}</small></label
-        >
-        <label
-          >${t('allowed_addresses')}<input name="allowed_addresses" autocomplete="off" ?disabled=${fixed}
-            .defaultValue=${database.allowed_addresses?.join(', ') ?? ''}
-          /><small>${t('allowed_addresses_hint')}</small></label
-        >
-        ${limit('max_storage_bytes', database.max_storage_bytes)} ${limit('max_wal_rate', database.max_wal_rate, '/s')}
-        <label
-          >${t('history_retention')}<input name="history_retention" required autocomplete="off" ?disabled=${fixed} .defaultValue=${database.history_retention} /><small
-            >${t('history_retention_hint')}</small
-          ></label
-        >
-        <label
-          >${t('expires_at')}<input name="expires_at" autocomplete="off" maxlength="80" placeholder=${t('never')} ?disabled=${fixed}
-            .defaultValue=${database.expires_at ? localText(Date.parse(database.expires_at)) : ''} /><small
-            >${expiry ? html`<span class="problem">${t('expires_at_is', { moment: moment(expiry) })}</span>` : nothing} ${t('expires_at_hint')}</small
-          ></label
-        >
+        ${declared?.filter(({ name }) => !ELSEWHERE.includes(name)).map((setting) => this.fieldView(database, setting, fixed))}
         ${fixed ? nothing : html`<footer><button class="primary" ?disabled=${!this.edited}>${t('save')}</button></footer>`}
       </form>
     </section>`;
@@ -472,31 +453,25 @@ export class DatabasePage {
   save(event) {
     event.preventDefault();
     const form = /** @type {HTMLFormElement} */ (event.target);
-    const data = new FormData(form);
     return attempt(async () => {
-      const settings = Object.fromEntries([...this.touched].map((name) => [name, settingOf(data, name)]));
+      const settings = Object.fromEntries([...this.touched].map((name) => [name, settingOf(form[name])]));
       try {
         const { value, tag } = await patch(this.path, settings, this.tag);
         this.show(value);
         this.tag = tag;
-        this.forget();
+        this.touched.clear();
         form.reset();
         say(t('saved'));
       } catch (error) {
         if (!(error instanceof ApiError && error.status === 412)) {
           throw error;
         }
-        this.forget();
+        this.touched.clear();
         await this.load();
         form.reset();
         say(t('changed_meanwhile'), true);
       }
     });
-  }
-
-  /** What was written in the form. */
-  forget() {
-    this.touched.clear();
   }
 
   /** @returns {boolean} whether the form has changes that are not saved */

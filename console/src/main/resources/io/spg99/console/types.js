@@ -1,5 +1,7 @@
 // Shapes of what the API answers, for the type checker and for readers: GET /v2/openapi.json has the whole of them.
 
+/** @typedef {{name: string, form: string, choices: string[], default: string | null}} Setting */
+
 /**
  * @typedef {object} Database
  * @property {string} id

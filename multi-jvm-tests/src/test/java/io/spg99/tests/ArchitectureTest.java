@@ -51,7 +51,8 @@ class ArchitectureTest {
     }
 
     private static final String STORAGE = "postgres-runtime storage-clients storage-snapshots";
-    private static final String ACTORS_AND_BELOW = STORAGE + " compute-actors pg-wire gateway-actors lifecycle-actors";
+    private static final String ACTORS_AND_BELOW =
+            STORAGE + " compute-actors pg-wire gateway-actors database-settings lifecycle-actors";
     private static final String SERVERS = ACTORS_AND_BELOW + " storage-nodes control-api";
     private static final String NODE = SERVERS + " operations cluster-config";
 
@@ -98,7 +99,8 @@ class ArchitectureTest {
                     NODE),
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),
-            new MavenModule("client", "client..", ""),
+            new MavenModule("database-settings", "settings", ""),
+            new MavenModule("client", "client..", "database-settings"),
             new MavenModule("test-rules", "testing.rules", ""),
             new MavenModule("test-support", "testing", "postgres-runtime"));
 

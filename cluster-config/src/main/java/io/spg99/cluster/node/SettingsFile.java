@@ -11,10 +11,7 @@ import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
-import io.spg99.lifecycle.http.LimitFields;
-import io.spg99.lifecycle.model.IdleTimeout;
-import io.spg99.lifecycle.model.LimitKind;
-import io.spg99.lifecycle.model.Limits;
+import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -186,17 +183,20 @@ public final class SettingsFile {
                         file, value.origin(), path, "must list IP addresses or CIDR ranges, as in [\"10.0.0.0/8\"]");
             }
         }
-        LimitKind limit = LimitFields.DEFAULTS.get(path);
-        if (limit != null
-                && limit.parse(String.valueOf(value.unwrapped()), Limits.NONE).isEmpty()) {
-            throw wrong(file, value.origin(), path, limit.rule());
-        }
-        if (path.equals(IDLE_TIMEOUT)) {
-            // It may be "never", which is no time.
-            if (IdleTimeout.parse(String.valueOf(value.unwrapped())).isEmpty()) {
-                throw wrong(file, value.origin(), path, "is invalid: " + IdleTimeout.RULE);
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            if (path.equals(setting.defaultPath())) {
+                if (setting.type()
+                        .parse(String.valueOf(value.unwrapped()).strip())
+                        .isEmpty()) {
+                    throw wrong(
+                            file,
+                            value.origin(),
+                            path,
+                            "must be " + setting.type().rule());
+                }
+                // The checks below would refuse a word such as "never" in place of a time.
+                return;
             }
-            return;
         }
         if (defaults.getValue(path).valueType() == ConfigValueType.STRING
                 && value.valueType() == ConfigValueType.LIST) {

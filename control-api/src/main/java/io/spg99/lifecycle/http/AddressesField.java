@@ -3,23 +3,27 @@ package io.spg99.lifecycle.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.Json;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
 import java.util.List;
 import java.util.Optional;
 
 /** The field {@code allowed_addresses} of a database. */
 final class AddressesField {
 
-    static final String NAME = "allowed_addresses";
+    static final String NAME = DatabaseSetting.ALLOWED_ADDRESSES.field();
 
     /** Each login goes through the list. */
-    private static final int MAX_RANGES = 100;
+    static final int MAX_RANGES = 100;
 
     private AddressesField() {}
 
     /** Returns empty if the body lacks the field. */
     static Optional<List<String>> read(JsonBody body) {
         return body.list(NAME).map(ranges -> {
+            if (ranges.equals(List.of(ValueType.Addresses.ANY))) {
+                return List.of();
+            }
             if (ranges.size() > MAX_RANGES) {
                 throw ApiError.badField(NAME, "field \"" + NAME + "\" can have at most " + MAX_RANGES + " ranges");
             }
@@ -33,7 +37,7 @@ final class AddressesField {
     }
 
     static ObjectNode with(DatabaseView view, List<String> ranges) {
-        ObjectNode json = Json.MAPPER.valueToTree(view);
+        ObjectNode json = DatabaseAnswers.json(view);
         ranges.forEach(json.putArray(NAME)::add);
         return json;
     }

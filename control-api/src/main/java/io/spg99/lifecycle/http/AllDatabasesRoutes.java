@@ -9,7 +9,6 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.Json;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -94,8 +93,7 @@ final class AllDatabasesRoutes {
     }
 
     private CompletionStage<List<ObjectNode>> withImports(List<DatabaseView> views) {
-        return ImportField.addTo(
-                views.stream().map(Json.MAPPER::<ObjectNode>valueToTree).toList(), catalog);
+        return ImportField.addTo(views.stream().map(DatabaseAnswers::json).toList(), catalog);
     }
 
     private static long total(DatabaseSearch.Found found, Optional<Lifecycle> state) {

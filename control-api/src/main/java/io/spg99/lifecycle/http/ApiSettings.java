@@ -2,8 +2,13 @@ package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Limits;
+import io.spg99.settings.ByteLimit;
+import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -19,7 +24,7 @@ import org.apache.pekko.http.javadsl.model.HttpRequest;
  * @param tls              empty: plain HTTP
  * @param nodeSecret       empty: no request can prove access to the node
  * @param operatorCertificate whether clients get the operator's certificate instead of the generated one
- * @param limits           of databases that are made without any
+ * @param defaults         the values that the operator has chosen for new databases, by the setting's name
  */
 public record ApiSettings(
         String host,
@@ -30,7 +35,31 @@ public record ApiSettings(
         Optional<SSLContext> tls,
         Optional<NodeSecret> nodeSecret,
         boolean operatorCertificate,
-        Limits limits) {
+        Map<String, String> defaults) {
+
+    public ApiSettings(
+            String host,
+            int port,
+            boolean lifecycleActions,
+            Duration idleTimeout,
+            Duration requestTimeout,
+            Optional<SSLContext> tls,
+            Optional<NodeSecret> nodeSecret,
+            boolean operatorCertificate,
+            Limits limits) {
+        this(
+                host,
+                port,
+                lifecycleActions,
+                idleTimeout,
+                requestTimeout,
+                tls,
+                nodeSecret,
+                operatorCertificate,
+                Map.of(
+                        LimitKind.STORAGE.field(), LimitKind.STORAGE.format(limits),
+                        LimitKind.WAL_RATE.field(), LimitKind.WAL_RATE.format(limits)));
+    }
 
     /** Without default limits. */
     public ApiSettings(
@@ -42,16 +71,7 @@ public record ApiSettings(
             Optional<SSLContext> tls,
             Optional<NodeSecret> nodeSecret,
             boolean operatorCertificate) {
-        this(
-                host,
-                port,
-                lifecycleActions,
-                idleTimeout,
-                requestTimeout,
-                tls,
-                nodeSecret,
-                operatorCertificate,
-                Limits.NONE);
+        this(host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, operatorCertificate, Map.of());
     }
 
     public ApiSettings(
@@ -79,7 +99,7 @@ public record ApiSettings(
                 Optional.of(context),
                 nodeSecret,
                 operatorCertificate,
-                limits);
+                defaults);
     }
 
     public ApiSettings withNodeSecret(NodeSecret secret) {
@@ -92,12 +112,32 @@ public record ApiSettings(
                 tls,
                 Optional.of(secret),
                 operatorCertificate,
-                limits);
+                defaults);
     }
 
     public ApiSettings withOperatorCertificate() {
         return new ApiSettings(
-                host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true, limits);
+                host, port, lifecycleActions, idleTimeout, requestTimeout, tls, nodeSecret, true, defaults);
+    }
+
+    /** Returns the limits of a new database. */
+    public Limits limits() {
+        return new Limits(
+                ByteLimit.SIZE.json(initialValue(DatabaseSetting.MAX_STORAGE_BYTES)),
+                ByteLimit.RATE.json(initialValue(DatabaseSetting.MAX_WAL_RATE)));
+    }
+
+    /** Returns the value of a new database whose request does not name the setting. */
+    String initialValue(DatabaseSetting setting) {
+        return setting == DatabaseSetting.IDLE_TIMEOUT ? IdleTimeout.format(idleTimeout) : setting.valueIn(defaults);
+    }
+
+    /**
+     * Returns the value that {@code null} stands for in a request. It always removes a limit, because answers and
+     * released clients write {@code null} for "no limit".
+     */
+    String resetValue(DatabaseSetting setting) {
+        return setting.type() instanceof ByteLimit ? ByteLimit.NONE : initialValue(setting);
     }
 
     boolean hasNodeSecret(HttpRequest request) {
@@ -112,18 +152,26 @@ public record ApiSettings(
             throw new IllegalArgumentException(
                     "spg99.lifecycle.lifecycle-actions must be enabled or disabled: actual=" + actions);
         }
-        String idle = config.getString("default-idle-timeout");
+        Map<String, String> defaults = new HashMap<>();
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            if (root.hasPath(setting.defaultPath())) {
+                String text = root.getString(setting.defaultPath()).strip();
+                String complaint =
+                        setting.defaultPath() + " must be " + setting.type().rule() + ": actual=" + text;
+                String value = setting.type().parse(text).orElseThrow(() -> new IllegalArgumentException(complaint));
+                defaults.put(setting.field(), value);
+            }
+        }
         return new ApiSettings(
                 host,
                 port,
                 actions.equals("enabled"),
-                IdleTimeout.parse(idle)
-                        .orElseThrow(() -> new IllegalArgumentException(
-                                "spg99.lifecycle.default-idle-timeout: " + IdleTimeout.RULE + ": actual=" + idle)),
+                IdleTimeout.parse(DatabaseSetting.IDLE_TIMEOUT.valueIn(defaults))
+                        .orElseThrow(),
                 config.getDuration("request-timeout"),
                 Optional.empty(),
                 Optional.empty(),
                 false,
-                LimitFields.defaults(root));
+                Map.copyOf(defaults));
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.AuditEntry.Field;
+import io.spg99.settings.DatabaseSetting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,16 +12,15 @@ import java.util.stream.Collectors;
 
 /**
  * Decides which values of a request reach the audit log. A value is left out unless the request was accepted and its
- * field is listed here, so a new field is safe by default.
+ * field is a setting of a database or is listed here, so any other new field is safe by default.
  */
 final class AuditFields {
 
     /** The fields and query parameters whose accepted values are never secret. */
-    private static final Set<String> SHOWN = Set.of("""
-            allowed_addresses as at cascade database expires_at force from.at from.database gateway_host
-            group history_retention host idle_timeout if_exists initial_scale max_profile max_storage_bytes
-            max_wal_rate min_profile permissions plan pool_mode postgres_build profile replicas roles
-            safekeeper_group schema scope size status step table""".split("\\s+"));
+    private static final Set<String> SHOWN = Set.copyOf(DatabaseSetting.fieldsAnd("""
+            as at cascade database expires_at force from.at from.database gateway_host group host if_exists
+            initial_scale permissions plan postgres_build profile roles safekeeper_group schema scope status
+            step table""".split("\\s+")));
 
     /** An entry has places of its own for these. */
     private static final Set<String> ELSEWHERE = Set.of("name", "tenant");

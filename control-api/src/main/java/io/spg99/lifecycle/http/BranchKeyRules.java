@@ -3,8 +3,9 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule.Trait;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,22 +20,8 @@ import org.apache.pekko.Done;
  */
 final class BranchKeyRules {
 
-    /** A field that is not listed here is refused, so that a new setting is closed to these keys by default. */
-    private static final Set<String> FIELDS = Set.of(
-            "name",
-            "size",
-            "idle_timeout",
-            "min_profile",
-            "max_profile",
-            "autoscale",
-            "pool_mode",
-            "start_immediately",
-            "initial_scale",
-            LimitKind.STORAGE.field(),
-            LimitKind.WAL_RATE.field(),
-            RetentionFields.HISTORY,
-            RetentionFields.EXPIRY,
-            FromField.NAME);
+    /** These keys may use only these fields, and the settings whose declarations allow it. */
+    private static final Set<String> FIELDS = Set.of("name", "start_immediately", "initial_scale", FromField.NAME);
 
     private BranchKeyRules() {}
 
@@ -52,8 +39,11 @@ final class BranchKeyRules {
         }
         JsonBody body = request.body();
         for (String field : route.body().orElse(List.of())) {
-            // Null clears some settings, such as the allowed addresses.
-            if (!FIELDS.contains(field) && (body.has(field) || body.isNull(field))) {
+            boolean allowed = DatabaseSetting.named(field)
+                    .map(setting -> setting.is(Trait.FOR_BRANCH_KEYS))
+                    .orElse(FIELDS.contains(field));
+            // Null is also a use, because it resets a setting.
+            if (!allowed && (body.has(field) || body.isNull(field))) {
                 throw refusal(request.key(), "use field \"" + field + "\"");
             }
         }

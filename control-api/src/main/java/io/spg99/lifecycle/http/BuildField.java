@@ -8,7 +8,7 @@ import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
-import java.util.List;
+import io.spg99.settings.DatabaseSetting;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -27,12 +27,8 @@ final class BuildField {
         this.sources = new Sources(services);
     }
 
-    /**
-     * Returns the build that the request names, unless the database has it already.
-     *
-     * @param fields all that the request may have
-     */
-    static Optional<String> wanted(ApiRequest request, DatabaseView view, List<String> fields) {
+    /** Returns the build that the request names, unless the database has it already. */
+    static Optional<String> wanted(ApiRequest request, DatabaseView view) {
         Optional<String> build = request.body().text(NAME);
         if (build.isEmpty()
                 || (build.equals(view.history().postgresBuild())
@@ -43,7 +39,8 @@ final class BuildField {
             throw ApiError.badField(NAME, "\"" + NAME + "\" must be a name that 'spg99 postgres list' shows");
         }
         // A move can be refused after some time, and the request would then have changed half of what it names.
-        if (fields.stream().filter(request.body()::has).count() > 1) {
+        if (request.body().has(FromField.NAME)
+                || DatabaseSetting.fieldsAnd().stream().anyMatch(request.body().tree()::has)) {
             throw ApiError.badField(NAME, "a move to another \"" + NAME + "\" must be the only change of its request");
         }
         KeyRights.require(request.key(), Permission.CAN_DELETE, "a move to another build empties unlogged tables");

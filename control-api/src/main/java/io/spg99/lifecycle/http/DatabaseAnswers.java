@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +23,18 @@ final class DatabaseAnswers {
     DatabaseAnswers(ApiServices services) {
         this.services = services;
         this.catalog = services.catalog();
+    }
+
+    /** Returns a database as the API shows it, without the fields that only the catalog has. */
+    static ObjectNode json(DatabaseView view) {
+        ObjectNode json = Json.MAPPER.valueToTree(view);
+        json.remove("more");
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            if (!json.has(setting.field()) && setting != DatabaseSetting.ALLOWED_ADDRESSES) {
+                json.putPOJO(setting.field(), setting.type().json(setting.valueIn(view.more())));
+            }
+        }
+        return json;
     }
 
     static ApiError notFound() {

@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -15,12 +14,10 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.IdleTimeout;
-import io.spg99.lifecycle.model.LimitKind;
-import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
-import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.agent.AgentSession;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
@@ -44,31 +40,11 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Databases: create, branch, list, describe, change, delete, start, stop, scale. */
 final class DatabaseRoutes {
 
-    static final List<String> TUNABLE = List.of(
-            "idle_timeout",
-            "min_profile",
-            "max_profile",
-            "autoscale",
-            "pool_mode",
-            AddressesField.NAME,
-            ReadersFields.LOGICAL,
-            ReadersFields.REPLICAS,
-            LimitKind.STORAGE.field(),
-            LimitKind.WAL_RATE.field(),
-            RetentionFields.HISTORY,
-            RetentionFields.EXPIRY);
-    private static final List<String> CHANGE = Stream.of(
-                    List.of("size"), TUNABLE, List.of(FromField.NAME, BuildField.NAME))
-            .flatMap(List::stream)
-            .toList();
-    private static final List<String> CREATE = Stream.of(
-                    List.of("name", "size"),
-                    TUNABLE,
-                    List.of("start_immediately", "initial_scale", FromField.NAME, ImportField.NAME, GroupRoutes.FIELD))
-            .flatMap(List::stream)
-            .toList();
+    private static final List<String> CHANGE = DatabaseSetting.fieldsAnd(FromField.NAME, BuildField.NAME);
+    private static final List<String> CREATE = DatabaseSetting.fieldsAnd(
+            "name", "start_immediately", "initial_scale", FromField.NAME, ImportField.NAME, GroupRoutes.FIELD);
 
-    /** Those a user can meet, for the list's filter. */
+    /** The states by which the list can be filtered. */
     private static final List<Lifecycle> STATES = Arrays.stream(Lifecycle.values())
             .filter(state -> state != Lifecycle.ABSENT && state != Lifecycle.DELETED)
             .toList();
@@ -89,6 +65,7 @@ final class DatabaseRoutes {
     private final ApiServices services;
     private final ApiSettings settings;
     private final DatabaseAnswers answers;
+    private final SettingFields fields;
     private final Sources sources;
     private final BuildField builds;
     private final GroupRoutes groups;
@@ -101,6 +78,7 @@ final class DatabaseRoutes {
         this.databases = services.databases();
         this.settings = settings;
         this.answers = new DatabaseAnswers(services);
+        this.fields = new SettingFields(services, settings);
         this.sources = new Sources(services);
         this.builds = new BuildField(services);
         this.groups = new GroupRoutes(services);
@@ -157,35 +135,24 @@ final class DatabaseRoutes {
                     "a new database gets the build that was added last: create it without \"" + BuildField.NAME
                             + "\", and then move it");
         }
-        Optional<List<String>> allowed = AddressesField.read(request.body());
         Optional<FromField> from = FromField.read(request.body());
         if (from.isEmpty() && request.key().isBranchKey()) {
             throw BranchKeyRules.refusal(request.key(), "create an empty database");
         }
         Optional<String> importSource = ImportField.read(request.body());
-        CompletionStage<Tenant> supported = TenantRoutes.find(catalog, request)
-                .thenCompose(tenant -> requireSupport(request.body()).thenApply(done -> tenant));
-        return supported.thenCompose(tenant -> {
+        return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
             if (from.isPresent()) {
                 return sources.named(tenant, from.get())
                         .thenCompose(parent -> BranchKeyRules.forBranch(catalog, request.key(), parent, from.get())
-                                .thenCompose(checked -> groups.place(
-                                                request,
-                                                spec(
-                                                        request,
-                                                        tenant,
-                                                        name,
-                                                        view(parent).poolMode(),
-                                                        view(parent).limits()))
-                                        .thenCompose(
-                                                spec -> branch(request.key(), spec, parent, checked, start, allowed))));
+                                .thenCompose(checked -> branch(request, tenant, name, parent, checked, start)));
             }
-            return groups.place(request, spec(request, tenant, name, PoolMode.TRANSACTION, settings.limits()))
-                    .thenCompose(spec -> catalog.databases()
-                            .add(spec, allowed.orElse(List.of()), importSource)
-                            .thenCompose(added -> createNow(spec, start)
-                                    .exceptionallyCompose(
-                                            failure -> CompletableFuture.failedStage(unfinished(spec, failure)))))
+            return fields.forNew(request)
+                    .thenCompose(initial -> groups.place(request, spec(tenant, name, initial))
+                            .thenCompose(spec -> catalog.databases()
+                                    .add(spec, initial.addresses(), importSource)
+                                    .thenApply(added -> spec)))
+                    .thenCompose(spec -> createNow(spec, start)
+                            .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
                     .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
         });
     }
@@ -203,56 +170,37 @@ final class DatabaseRoutes {
     /** Creates a branch of a source that is no database, with the settings in the request. */
     CompletionStage<HttpResponse> createFrom(ApiRequest request, Tenant tenant, String name, Copy from) {
         requireNotReserved(name);
-        DatabaseSpec spec = spec(request, tenant, name, PoolMode.TRANSACTION, settings.limits())
-                .withFrom(from);
-        return requireSupport(request.body())
-                .thenCompose(done -> groups.place(request, spec))
-                .thenCompose(placed -> addBranch(
-                        request.key(),
-                        placed,
-                        AddressesField.read(request.body()).orElse(List.of()),
-                        false));
+        return fields.forNew(request)
+                .thenCompose(initial -> groups.place(
+                                request, spec(tenant, name, initial).withFrom(from))
+                        .thenCompose(placed -> addBranch(request.key(), placed, initial.addresses(), false)));
     }
 
-    /** Fails if a new database would have settings that a member of the cluster does not know. */
-    private CompletionStage<Void> requireSupport(JsonBody body) {
-        return ReadersFields.requireSupport(body, services)
-                .thenCompose(
-                        done -> LimitFields.requireSupport(Limits.NONE, LimitFields.read(body, Limits.NONE), services));
-    }
-
-    /** {@code poolMode} and {@code limits} apply unless the request names others. */
-    private DatabaseSpec spec(ApiRequest request, Tenant tenant, String name, PoolMode poolMode, Limits limits) {
-        JsonBody body = request.body();
-        Tunables defaults = new Tunables(settings.idleTimeout(), false, Profile.L1, Profile.L1, poolMode);
-        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, defaults).after(Sizing.Request.of(body));
+    private DatabaseSpec spec(Tenant tenant, String name, SettingFields.Initial initial) {
         return new DatabaseSpec(
                 services.secrets().id(),
                 name,
                 tenant.id(),
                 tenant.name(),
                 tenant.pgUser(),
-                sized.size().orElse(Profile.L1),
+                initial.size(),
                 services.secrets().id(),
-                tunables(body, sized.tunables(), RetentionFields.initial(body))
-                        .with(LimitFields.readAllowed(request, limits)));
+                initial.tunables());
     }
 
     private CompletionStage<HttpResponse> branch(
-            ApiKey key,
-            DatabaseSpec empty,
-            DatabaseRow parent,
-            FromField from,
-            boolean start,
-            Optional<List<String>> allowed) {
+            ApiRequest request, Tenant tenant, String name, DatabaseRow parent, FromField from, boolean start) {
+        return fields.forBranch(request, view(parent))
+                .thenCompose(initial -> groups.place(request, spec(tenant, name, initial))
+                        .thenCompose(spec -> copy(request.key(), spec, parent, from, start, initial.addresses())));
+    }
+
+    private CompletionStage<HttpResponse> copy(
+            ApiKey key, DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start, List<String> allowed) {
         return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
             Copy copy = from.copyOf(source);
-            DatabaseSpec spec = empty.withFrom(copy);
-            // A branch has its parent's data, so it inherits the parent's limit.
             return PrepareField.requireSupport(services, copy)
-                    .thenCompose(supported ->
-                            catalog.allowedAddresses().of(parent.spec().databaseId()))
-                    .thenCompose(inherited -> addBranch(key, spec, allowed.orElse(inherited), start))
+                    .thenCompose(supported -> addBranch(key, empty.withFrom(copy), allowed, start))
                     .thenApply(
                             response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
         });
@@ -268,7 +216,8 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<DatabaseReply> orStillCreating(DatabaseSpec spec, CompletionStage<DatabaseReply> created) {
-        DatabaseReply creating = new DatabaseReply.Described(fresh(spec, Lifecycle.CREATING.word(), Instant.now()));
+        DatabaseReply creating =
+                new DatabaseReply.Described(DatabaseView.of(spec, Lifecycle.CREATING.word(), Instant.now()));
         long wait = Math.min(
                 LONGEST_BRANCH_WAIT.toMillis(), settings.requestTimeout().toMillis() / 2);
         // The copy times out alone, so that a start that was asked for still follows the creation.
@@ -294,38 +243,6 @@ final class DatabaseRoutes {
                 ? ApiError.unavailable("the database is still being created: GET /v2/tenants/" + spec.tenant() + "/dbs/"
                         + spec.name() + " shows the state stopped when it is done")
                 : cause;
-    }
-
-    /** Returns {@code before} with those fields of {@code body} that {@link Sizing} does not decide. */
-    private static Tunables tunables(JsonBody body, Tunables before, Retention retention) {
-        return new Tunables(
-                body.idleTimeout("idle_timeout").orElse(before.idleTimeout()),
-                before.autoscale(),
-                before.minProfile(),
-                before.maxProfile(),
-                body.poolMode("pool_mode").orElse(before.poolMode()),
-                before.minProfileChosen(),
-                before.maxProfileChosen(),
-                retention,
-                ReadersFields.read(body, before.readers()),
-                before.limits());
-    }
-
-    private static Sizing sizing(DatabaseView view) {
-        return new Sizing(
-                view.size(),
-                view.targetProfile(),
-                new Tunables(
-                        IdleTimeout.parse(view.idleTimeout()).orElse(IdleTimeout.DEFAULT),
-                        view.autoscale(),
-                        view.minProfile(),
-                        view.maxProfile(),
-                        view.poolMode(),
-                        view.minProfileChosen(),
-                        view.maxProfileChosen(),
-                        RetentionFields.of(view),
-                        view.readers().settings(),
-                        view.limits()));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -380,11 +297,7 @@ final class DatabaseRoutes {
 
     /** As last written; a database whose actor wrote nothing yet is shown as it was asked for. */
     static DatabaseView view(DatabaseRow row) {
-        return row.view().orElseGet(() -> fresh(row.spec(), row.state(), row.createdAt()));
-    }
-
-    private static DatabaseView fresh(DatabaseSpec spec, String state, Instant createdAt) {
-        return DatabaseView.of(spec, state, createdAt);
+        return row.view().orElseGet(() -> DatabaseView.of(row.spec(), row.state(), row.createdAt()));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
@@ -417,9 +330,9 @@ final class DatabaseRoutes {
                         view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
                             SettingsTag.check(request, view, allowed);
                             before.set(allowed);
-                            return BuildField.wanted(request, view, CHANGE)
+                            return BuildField.wanted(request, view)
                                     .map(build -> builds.move(found.row(), build))
-                                    .orElseGet(() -> changeSettings(request, view))
+                                    .orElseGet(() -> changeSettings(request, view, allowed))
                                     .thenCompose(reply -> wanted.isPresent()
                                                     && (reply instanceof DatabaseReply.Accepted
                                                             || reply instanceof DatabaseReply.Described)
@@ -432,14 +345,9 @@ final class DatabaseRoutes {
                         SettingChanges.attachAddresses(response, before.get(), wanted.orElse(before.get())));
     }
 
-    private CompletionStage<DatabaseReply> changeSettings(ApiRequest request, DatabaseView view) {
-        Sizing.Result sized = sizing(view).after(Sizing.Request.of(request.body()));
-        Retention retention = RetentionFields.changed(request, sized.tunables().retention());
-        Tunables wanted = tunables(request.body(), sized.tunables(), retention)
-                .with(LimitFields.readAllowed(request, view.limits()));
-        return ReadersFields.requireSupport(request.body(), services)
-                .thenCompose(done -> LimitFields.requireSupport(view.limits(), wanted.limits(), services))
-                .thenCompose(done -> databases.change(view.id(), wanted, sized.size()));
+    private CompletionStage<DatabaseReply> changeSettings(ApiRequest request, DatabaseView view, List<String> allowed) {
+        return fields.forChange(request, view, allowed)
+                .thenCompose(wanted -> databases.change(view.id(), wanted.tunables(), wanted.size()));
     }
 
     /** Runs the changes of one database one after the other, each on the settings that the last one left. */
@@ -508,10 +416,10 @@ final class DatabaseRoutes {
                 .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
                         ? CompletableFuture.completedStage(Responses.json(
                                 StatusCodes.ACCEPTED,
-                                fresh(
+                                DatabaseAnswers.json(DatabaseView.of(
                                         found.row().spec(),
                                         Lifecycle.DELETING.word(),
-                                        found.row().createdAt())))
+                                        found.row().createdAt()))))
                         : answers.of(StatusCodes.ACCEPTED, reply));
     }
 
@@ -519,7 +427,7 @@ final class DatabaseRoutes {
         return act(request, "starting a database", this::startIfThePlanAllows);
     }
 
-    /** One that is awake may be started: nothing happens then. */
+    /** Starting a database that is awake changes nothing, so the plan always allows it. */
     private CompletionStage<DatabaseReply> startIfThePlanAllows(String databaseId) {
         Optional<String> exhausted = catalog.usage().exhausted();
         if (exhausted.isEmpty()) {
@@ -549,8 +457,9 @@ final class DatabaseRoutes {
 
     /** The limits that follow the size move first, so that the autoscaler does not undo the new size. */
     private CompletionStage<DatabaseReply> scale(DatabaseView view, Profile profile) {
-        Sizing before = sizing(view);
-        Tunables tunables = before.after(Sizing.Request.of(profile)).tunables();
+        Sizing before = new Sizing(view.size(), view.targetProfile(), StoredSettings.tunables(view));
+        Tunables tunables =
+                before.after(Map.of(DatabaseSetting.SIZE, profile.name())).tunables();
         if (tunables.equals(before.tunables())) {
             return databases.scale(view.id(), profile);
         }

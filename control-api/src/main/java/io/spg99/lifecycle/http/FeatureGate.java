@@ -20,4 +20,12 @@ final class FeatureGate {
     static CompletionStage<Void> require(ApiServices services, String feature) {
         return UpgradeGate.require(feature, services.nodes()::olderMembers, services.catalog()::requireFormat5);
     }
+
+    /** Does the same for a setting that declares its oldest format. */
+    static CompletionStage<Void> require(ApiServices services, int format, String feature) {
+        if (format != 5) {
+            throw new IllegalArgumentException("there is no gate for this format: format=" + format);
+        }
+        return require(services, feature);
+    }
 }

@@ -109,6 +109,7 @@ public final class HttpApi {
                         new TimelineRoutes(services, settings).routes(),
                         new QueryRoutes(services).routes(),
                         new ProfileRoutes(config).routes(),
+                        new SettingRoutes(settings).routes(),
                         new SubscriptionSourceRoutes(config).routes(),
                         sql.routes(),
                         sql.csvRoutes())

@@ -3,13 +3,11 @@ package io.spg99.lifecycle.http;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.gateway.login.PoolMode;
-import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.model.Profile;
-import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -228,13 +226,12 @@ final class JsonBody {
         return text(field).map(parsed(field, Profile::parse, "must be one of " + Arrays.toString(Profile.values())));
     }
 
-    Optional<PoolMode> poolMode(String field) {
-        return text(field).map(parsed(field, PoolMode::parse, "must be \"transaction\" or \"session\""));
-    }
-
-    /** A string, or a number of seconds. */
-    Optional<Duration> idleTimeout(String field) {
-        return value(field, IdleTimeout::parse, "is invalid: " + IdleTimeout.RULE);
+    /** Reads a time in the future, or a duration from now. */
+    Optional<Instant> expiry(String field) {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        String rule = "must be a time in the future like 2099-12-31T09:00:00Z,"
+                + " a duration like \"24h\" or \"in 2 days\", or null for no expiry";
+        return value(field, text -> Times.parseFuture(text, now).filter(now::isBefore), rule);
     }
 
     /** 0 or 1. */

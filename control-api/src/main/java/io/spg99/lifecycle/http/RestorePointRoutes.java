@@ -23,7 +23,7 @@ final class RestorePointRoutes {
 
     private static final String NAME = "name";
     private static final String AT = "at";
-    private static final String EXPIRY = RetentionFields.EXPIRY;
+    private static final String EXPIRY = "expires_at";
 
     private final ApiServices services;
     private final Sources sources;
@@ -60,7 +60,7 @@ final class RestorePointRoutes {
                 .orElseThrow(
                         () -> ApiError.badField(NAME, "field \"name\" is missing: send one like \"before_migration\""));
         Moment moment = FromField.moment(body, AT).orElse(Moment.NOW);
-        Optional<Instant> expiry = RetentionFields.expiry(body);
+        Optional<Instant> expiry = body.expiry(EXPIRY);
         return DatabaseRoutes.findRow(services.catalog(), request)
                 .thenCompose(row -> sources.locate(row, moment, AT)
                         .thenCompose(source -> create(row, new PointRequest.Create(name, source, expiry))));
@@ -80,7 +80,7 @@ final class RestorePointRoutes {
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request) {
-        Optional<Instant> expiry = RetentionFields.expiry(request.body());
+        Optional<Instant> expiry = request.body().expiry(EXPIRY);
         if (expiry.isEmpty() && !request.body().isNull(EXPIRY)) {
             return show(request);
         }

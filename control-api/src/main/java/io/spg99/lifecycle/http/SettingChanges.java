@@ -2,9 +2,11 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Operation.Change;
-import java.time.Instant;
+import io.spg99.lifecycle.model.StoredSettings;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
@@ -26,15 +28,12 @@ record SettingChanges(List<Change> changes) {
         if (before.equals(after)) {
             return response;
         }
-        Change change = new Change(AddressesField.NAME, addresses(before), addresses(after));
+        Change change =
+                new Change(AddressesField.NAME, ValueType.Addresses.format(before), ValueType.Addresses.format(after));
         return response.addAttribute(
                 KEY,
                 new SettingChanges(
                         Stream.concat(of(response).stream(), Stream.of(change)).toList()));
-    }
-
-    private static String addresses(List<String> ranges) {
-        return ranges.isEmpty() ? "any" : String.join(", ", ranges);
     }
 
     static List<Change> of(HttpResponse response) {
@@ -42,53 +41,18 @@ record SettingChanges(List<Change> changes) {
     }
 
     private static SettingChanges between(DatabaseView before, DatabaseView after) {
-        return new SettingChanges(Stream.of(
-                        new Change(
-                                "size",
-                                before.targetProfile().name(),
-                                after.targetProfile().name()),
-                        new Change("idle_timeout", before.idleTimeout(), after.idleTimeout()),
-                        new Change("autoscale", String.valueOf(before.autoscale()), String.valueOf(after.autoscale())),
-                        new Change(
-                                "min_profile",
-                                before.minProfile().name(),
-                                after.minProfile().name()),
-                        new Change(
-                                "max_profile",
-                                before.maxProfile().name(),
-                                after.maxProfile().name()),
-                        new Change(
-                                "pool_mode",
-                                before.poolMode().word(),
-                                after.poolMode().word()),
-                        new Change(
-                                "history_retention",
-                                before.history().historyRetention(),
-                                after.history().historyRetention()),
-                        new Change("expires_at", expiry(before), expiry(after)),
-                        new Change(
-                                ReadersFields.LOGICAL,
-                                String.valueOf(before.readers().logicalReplication()),
-                                String.valueOf(after.readers().logicalReplication())),
-                        new Change(
-                                ReadersFields.REPLICAS,
-                                String.valueOf(before.readers().replicas()),
-                                String.valueOf(after.readers().replicas())),
-                        limit(LimitKind.STORAGE, before, after),
-                        limit(LimitKind.WAL_RATE, before, after),
-                        new Change(
-                                BuildField.NAME,
-                                before.history().postgresBuild().orElse(""),
-                                after.history().postgresBuild().orElse("")))
-                .filter(change -> !change.from().equals(change.to()))
-                .toList());
-    }
-
-    private static Change limit(LimitKind kind, DatabaseView before, DatabaseView after) {
-        return new Change(kind.field(), kind.format(before.limits()), kind.format(after.limits()));
-    }
-
-    private static String expiry(DatabaseView view) {
-        return view.history().expiresAt().map(Instant::toString).orElse("never");
+        List<Change> changes = new ArrayList<>();
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            changes.add(new Change(
+                    setting.field(),
+                    StoredSettings.value(setting, before, List.of()),
+                    StoredSettings.value(setting, after, List.of())));
+        }
+        changes.add(new Change(
+                BuildField.NAME,
+                before.history().postgresBuild().orElse(""),
+                after.history().postgresBuild().orElse("")));
+        changes.removeIf(change -> change.from().equals(change.to()));
+        return new SettingChanges(List.copyOf(changes));
     }
 }

@@ -4,12 +4,14 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.model.StoredSettings;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 
-/** The {@code ETag} of a database: of what {@code PATCH} can change, so that mere use does not make it another one. */
+/** The {@code ETag} of a database. It covers only the settings, so using the database does not change it. */
 final class SettingsTag {
 
     private SettingsTag() {}
@@ -23,7 +25,7 @@ final class SettingsTag {
                 view.maxProfile().name(),
                 view.poolMode().word());
         // The default leaves the tag as older nodes compute it, so that If-Match works during a rolling upgrade.
-        Retention retention = RetentionFields.of(view);
+        Retention retention = StoredSettings.tunables(view).retention();
         if (!retention.equals(Retention.DEFAULT)) {
             hash = Objects.hash(
                     hash,
@@ -40,6 +42,9 @@ final class SettingsTag {
         }
         if (!allowedAddresses.isEmpty()) {
             hash = Objects.hash(hash, allowedAddresses);
+        }
+        if (!view.more().isEmpty()) {
+            hash = Objects.hash(hash, new TreeMap<>(view.more()).toString());
         }
         return "\"%08x\"".formatted(hash);
     }

@@ -1,8 +1,17 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.settings.DatabaseSetting.AUTOSCALE;
+import static io.spg99.settings.DatabaseSetting.MAX_PROFILE;
+import static io.spg99.settings.DatabaseSetting.MIN_PROFILE;
+import static io.spg99.settings.DatabaseSetting.SIZE;
+
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what a request makes of a database's size and of the autoscaler's limits.
@@ -15,49 +24,32 @@ import java.util.Optional;
  */
 record Sizing(Profile size, Profile target, Tunables tunables) {
 
-    /** The fields that a request names. */
-    record Request(Optional<Profile> size, Optional<Boolean> autoscale, Optional<Profile> min, Optional<Profile> max) {
-
-        static Request of(JsonBody body) {
-            return new Request(
-                    body.profile("size"),
-                    body.bool("autoscale"),
-                    body.profile("min_profile"),
-                    body.profile("max_profile"));
-        }
-
-        static Request of(Profile size) {
-            return new Request(Optional.of(size), Optional.empty(), Optional.empty(), Optional.empty());
-        }
-
-        private boolean isEmpty() {
-            return size.isEmpty() && autoscale.isEmpty() && min.isEmpty() && max.isEmpty();
-        }
-    }
-
     /** @param size the size to bring the database to; empty if it stays as it is */
     record Result(Optional<Profile> size, Tunables tunables) {}
 
     /** @throws ApiError 400 if size and limits contradict each other */
-    Result after(Request request) {
-        if (request.isEmpty()) {
+    Result after(Map<DatabaseSetting, String> request) {
+        if (Stream.of(SIZE, AUTOSCALE, MIN_PROFILE, MAX_PROFILE).noneMatch(request::containsKey)) {
             return new Result(Optional.empty(), tunables);
         }
-        boolean autoscale = request.autoscale().orElse(tunables.autoscale());
-        Optional<Profile> min = request.min().or(() -> chosen(tunables.minProfile(), tunables.minProfileChosen()));
-        Optional<Profile> max = request.max().or(() -> chosen(tunables.maxProfile(), tunables.maxProfileChosen()));
+        boolean autoscale =
+                request.containsKey(AUTOSCALE) ? Boolean.parseBoolean(request.get(AUTOSCALE)) : tunables.autoscale();
+        Optional<Profile> min = chosen(request.get(MIN_PROFILE), tunables.minProfile(), tunables.minProfileChosen());
+        Optional<Profile> max = chosen(request.get(MAX_PROFILE), tunables.maxProfile(), tunables.maxProfileChosen());
         Profile lowest = min.orElse(Profile.L1);
         Profile highest = max.orElse(Profile.L5);
         if (lowest.compareTo(highest) > 0) {
             throw ApiError.badField(
-                    request.min().isPresent() ? "min_profile" : "max_profile",
+                    request.containsKey(MIN_PROFILE) ? "min_profile" : "max_profile",
                     "min_profile %s is larger than max_profile %s: change one of them".formatted(lowest, highest));
         }
-        Profile next = autoscale
-                ? sizeWithin(lowest, highest, request)
-                : request.size().orElse(target);
+        Profile defaultSize = autoscale ? lowest : Profile.L1;
+        Optional<Profile> asked = Optional.ofNullable(request.get(SIZE))
+                .map(text -> Profile.parse(text).orElse(defaultSize));
+        Profile next =
+                autoscale ? sizeWithin(lowest, highest, asked, request.containsKey(MAX_PROFILE)) : asked.orElse(target);
         return new Result(
-                isSettled(next, autoscale) ? request.size() : Optional.of(next),
+                isSettled(next, autoscale) ? asked : Optional.of(next),
                 new Tunables(
                         tunables.idleTimeout(),
                         autoscale,
@@ -68,7 +60,8 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
                         max.isPresent(),
                         tunables.retention(),
                         tunables.readers(),
-                        tunables.limits()));
+                        tunables.limits(),
+                        tunables.more()));
     }
 
     /** Whether the database has size {@code next} already, or the autoscaler goes on choosing its profile. */
@@ -77,9 +70,9 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
     }
 
     /** Returns the size of a database that has autoscaling after the request. */
-    private Profile sizeWithin(Profile lowest, Profile highest, Request request) {
-        if (request.size().isPresent()) {
-            Profile wanted = request.size().get();
+    private Profile sizeWithin(Profile lowest, Profile highest, Optional<Profile> asked, boolean namesMax) {
+        if (asked.isPresent()) {
+            Profile wanted = asked.get();
             // The autoscaler would undo such a size within seconds.
             if (wanted.compareTo(highest) > 0) {
                 throw outside(wanted, "above max_profile " + highest, "raise max_profile");
@@ -92,7 +85,7 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
         if (tunables.autoscale()) {
             return size;
         }
-        if (target.compareTo(highest) > 0 && request.max().isEmpty()) {
+        if (target.compareTo(highest) > 0 && !namesMax) {
             throw ApiError.badField(
                     "max_profile",
                     "autoscaling would shrink the database from %s to its max_profile %s: set max_profile or size too"
@@ -105,7 +98,11 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
         return ApiError.badField("size", "size %s is %s: %s, or turn autoscaling off".formatted(wanted, where, advice));
     }
 
-    private static Optional<Profile> chosen(Profile limit, boolean isChosen) {
+    /** Returns empty if the limit follows the size, as it does again after a request has reset it. */
+    private static Optional<Profile> chosen(@Nullable String requested, Profile limit, boolean isChosen) {
+        if (requested != null) {
+            return Profile.parse(requested);
+        }
         return isChosen ? Optional.of(limit) : Optional.empty();
     }
 

@@ -153,7 +153,7 @@ final class Sources {
         if (moment.time().filter(Instant.now()::isBefore).isPresent()) {
             return "that time is in the future; add your zone if it is not in UTC, or use \"now\"";
         }
-        if (RetentionFields.of(database).history().isZero()) {
+        if (database.history().historyRetention().equals("0")) {
             return "its history_retention is 0; use \"now\", and raise history_retention to keep a history from now on";
         }
         return "choose a moment in that window";

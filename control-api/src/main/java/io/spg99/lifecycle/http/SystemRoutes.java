@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -20,10 +22,11 @@ import org.apache.pekko.util.ByteString;
 /** What needs no key: health, metrics, the CA's certificate, and the API's own description. */
 final class SystemRoutes {
 
+    private static final ByteString OPEN_API = withSettings("openapi.json");
+
     private final Health health;
     private final PrometheusMeterRegistry meters;
     private final Supplier<String> ca;
-    private final ByteString openApi = resource("openapi.json");
 
     SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
         this.health = health;
@@ -40,15 +43,18 @@ final class SystemRoutes {
     }
 
     static byte[] openApi() {
-        return resource("openapi.json").toArray();
+        return OPEN_API.toArray();
     }
 
-    private static ByteString resource(String name) {
+    private static ByteString withSettings(String name) {
         try (InputStream in = SystemRoutes.class.getResourceAsStream(name)) {
             if (in == null) {
                 throw new IllegalStateException(name + " is missing from the program");
             }
-            return ByteString.fromArray(in.readAllBytes());
+            JsonNode document = Json.MAPPER.readTree(in);
+            SettingSchemas.addTo(document);
+            return ByteString.fromArray(
+                    Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(document));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -77,7 +83,7 @@ final class SystemRoutes {
 
     private CompletionStage<HttpResponse> description(ApiRequest request) {
         return CompletableFuture.completedStage(
-                HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, openApi));
+                HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, OPEN_API));
     }
 
     private CompletionStage<HttpResponse> ca(ApiRequest request) {

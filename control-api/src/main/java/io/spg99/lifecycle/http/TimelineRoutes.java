@@ -7,6 +7,7 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.wal.TimelineId;
 import java.util.LinkedHashMap;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -22,9 +22,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Lists, adopts and deletes the timelines in the bucket that no database uses. */
 final class TimelineRoutes {
 
-    private static final List<String> ADOPT = Stream.concat(
-                    Stream.of("tenant", "name", "size"), DatabaseRoutes.TUNABLE.stream())
-            .toList();
+    private static final List<String> ADOPT = DatabaseSetting.fieldsAnd("tenant", "name");
 
     private final Catalog catalog;
     private final Optional<UnknownTimelines> timelines;

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -32,7 +33,7 @@ class SizingTest {
         JsonBody body = JsonBody.parse(
                 request.getBytes(StandardCharsets.UTF_8), List.of("size", "autoscale", "min_profile", "max_profile"));
         return new Sizing(Profile.valueOf(words[0]), Profile.valueOf(words[1]), tunables)
-                .after(Sizing.Request.of(body));
+                .after(SettingFields.read(body, DatabaseSetting::defaultValue));
     }
 
     /** In the result, "-" says that the database keeps its size and its profile. */
@@ -52,6 +53,9 @@ class SizingTest {
                     L3 L3 on L3 L5    | {"size": "L1"}                           | L1 on L1 L5
                     L1 L4 on L1 L5    | {"min_profile": "L2"}                    | - on L2! L5
                     L1 L4 on L1 L5    | {"autoscale": false}                     | L4 off L4 L4
+                    L3 L3 on L2! L4!  | {"size": null}                           | L2 on L2! L4!
+                    L3 L3 on L2! L4!  | {"min_profile": null}                    | - on L3 L4!
+                    L3 L3 on L2! L4!  | {"max_profile": null}                    | - on L2! L5
                     """)
     void chosenLimitsStayAndTheOthersFollowTheSize(String database, String request, String expected) {
         Sizing.Result result = after(database, request);

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
@@ -10,6 +11,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -30,6 +32,7 @@ import java.util.Optional;
  * @param poolMode of clients that do not ask for the other one
  * @param minProfileChosen see {@link Tunables}, also for {@code maxProfileChosen}
  * @param walLsn       end of the WAL that the quorum has, {@code %X/%X}
+ * @param more         see {@link Tunables}; the API shows each of these settings as a field
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record DatabaseView(
@@ -68,19 +71,99 @@ public record DatabaseView(
         Boolean maxProfileChosen,
         @JsonUnwrapped HistoryView history,
         @JsonUnwrapped ReadersView readers,
-        @JsonUnwrapped Limits limits)
+        @JsonUnwrapped Limits limits,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> more)
         implements LifecycleMessage {
 
     public DatabaseView {
-        // What the catalog was told before there was any.
+        // Earlier releases wrote views without these fields.
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
+        more = Map.copyOf(Objects.requireNonNullElse(more, Map.of()));
     }
 
     @JsonProperty(access = JsonProperty.Access.READ_ONLY)
     public SafekeeperGroup safekeeperGroup() {
         return new TimelineId(timelineId).group();
+    }
+
+    /** With the default of each setting that has no field of its own. */
+    public DatabaseView(
+            String id,
+            String name,
+            String tenant,
+            Profile size,
+            String state,
+            String timelineId,
+            int generation,
+            Optional<String> workerId,
+            Instant createdAt,
+            Optional<Instant> lastUsedAt,
+            int activeConnections,
+            int currentScale,
+            int targetScale,
+            Profile currentProfile,
+            Profile targetProfile,
+            Optional<Profile> candidateProfile,
+            String scaleState,
+            boolean freezeNewCheckouts,
+            Optional<String> scaleFailureReason,
+            String idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            Optional<String> lastError,
+            Optional<Long> storageBytes,
+            Optional<String> walLsn,
+            Optional<String> snapshotLsn,
+            Optional<String> scaleReason,
+            Optional<String> autoscaleDecision,
+            Optional<String> profileEnforcement,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen,
+            HistoryView history,
+            ReadersView readers,
+            Limits limits) {
+        this(
+                id,
+                name,
+                tenant,
+                size,
+                state,
+                timelineId,
+                generation,
+                workerId,
+                createdAt,
+                lastUsedAt,
+                activeConnections,
+                currentScale,
+                targetScale,
+                currentProfile,
+                targetProfile,
+                candidateProfile,
+                scaleState,
+                freezeNewCheckouts,
+                scaleFailureReason,
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                lastError,
+                storageBytes,
+                walLsn,
+                snapshotLsn,
+                scaleReason,
+                autoscaleDecision,
+                profileEnforcement,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                history,
+                readers,
+                limits,
+                Map.of());
     }
 
     /** Without limits on storage and WAL. */
@@ -374,7 +457,7 @@ public record DatabaseView(
                 minProfile != maxProfile);
     }
 
-    /** Of a database of which nothing is known but what it was asked to be. */
+    /** Returns the view of a database whose actor has reported nothing yet. */
     public static DatabaseView of(DatabaseSpec spec, String state, Instant createdAt) {
         Tunables tunables = spec.tunables();
         return new DatabaseView(
@@ -413,7 +496,8 @@ public record DatabaseView(
                 tunables.maxProfileChosen(),
                 HistoryView.of(tunables.retention(), spec.from().map(Copy::source), spec.preparation()),
                 ReadersView.of(tunables.readers()),
-                tunables.limits());
+                tunables.limits(),
+                tunables.more());
     }
 
     /** {@code scale_state} when no change of profile is under way. */

@@ -1,54 +1,15 @@
 package io.spg99.lifecycle.model;
 
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Reads durations as people type them: {@code 90s}, {@code 1h30m}, {@code 2 days} or {@code PT5M}. */
 public final class Durations {
-
-    private static final Pattern FORM = Pattern.compile("(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
-            + "(?:(\\d{1,5}) ?(?:d|days?) ?)?"
-            + "(?:(\\d{1,6}) ?(?:h|hrs?|hours?) ?)?"
-            + "(?:(\\d{1,6}) ?(?:m|mins?|minutes?) ?)?"
-            + "(?:(\\d{1,9}) ?(?:s|secs?|seconds?))?");
-
-    /** The unit of each group of {@link #FORM}. */
-    private static final long[] SECONDS = {7 * 24 * 3600, 24 * 3600, 3600, 60, 1};
-
-    /** A longer duration could overflow the arithmetic of times. */
-    private static final Duration LONGEST = Duration.ofDays(100_000);
 
     private Durations() {}
 
     /** Returns empty if the text is no duration. A number needs a unit. */
     public static Optional<Duration> parse(String text) {
-        String form = text.strip().toLowerCase(Locale.ROOT);
-        return (form.startsWith("p") ? iso(form) : withUnits(form))
-                .filter(duration -> !duration.isNegative() && duration.compareTo(LONGEST) <= 0);
-    }
-
-    private static Optional<Duration> iso(String form) {
-        try {
-            return Optional.of(Duration.parse(form));
-        } catch (DateTimeParseException e) {
-            return Optional.empty();
-        }
-    }
-
-    private static Optional<Duration> withUnits(String form) {
-        Matcher parts = FORM.matcher(form);
-        if (form.isEmpty() || !parts.matches()) {
-            return Optional.empty();
-        }
-        long seconds = 0;
-        for (int unit = 0; unit < SECONDS.length; unit++) {
-            String digits = parts.group(unit + 1);
-            seconds += digits == null ? 0 : Long.parseLong(digits) * SECONDS[unit];
-        }
-        return Optional.of(Duration.ofSeconds(seconds));
+        return io.spg99.settings.Durations.parseWithUnit(text);
     }
 }

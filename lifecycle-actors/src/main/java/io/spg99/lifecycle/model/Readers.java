@@ -1,5 +1,8 @@
 package io.spg99.lifecycle.model;
 
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
+
 /**
  * The settings that let others read a database.
  *
@@ -8,7 +11,7 @@ package io.spg99.lifecycle.model;
  */
 public record Readers(boolean logicalReplication, int replicas) {
 
-    public static final int MAX_REPLICAS = 5;
+    public static final int MAX_REPLICAS = ((ValueType.Count) DatabaseSetting.REPLICAS.type()).most();
 
     public static final Readers NONE = new Readers(false, 0);
 }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.spg99.settings.ValueType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -14,14 +15,12 @@ import java.util.Optional;
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Retention(Duration history, Optional<Instant> expiresAt) {
 
-    public static final Duration LONGEST_HISTORY = Duration.ofDays(35);
+    public static final Duration LONGEST_HISTORY = ValueType.Period.MAX;
 
     public static final Retention DEFAULT = new Retention(Duration.ofDays(1), Optional.empty());
 
     /** Returns {@link #history} as the API shows it. */
     public String formatHistory() {
-        return history.isZero()
-                ? "0"
-                : history.toSeconds() % 86_400 == 0 ? history.toDays() + "d" : IdleTimeout.format(history);
+        return ValueType.Period.format(history);
     }
 }

@@ -1,16 +1,19 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.gateway.login.PoolMode;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 
 /**
- * What a user may change in a living database.
+ * The settings of a database, as its journal stores them.
  *
  * @param idleTimeout      time without activity after which the writer is stopped; zero for never
  * @param poolMode         of clients that do not ask for the other one
  * @param minProfileChosen a user has set {@code minProfile}; otherwise it is a default that follows the size
  * @param maxProfileChosen the same for {@code maxProfile}
+ * @param more             the settings without a field of their own; read one with {@code DatabaseSetting.valueIn}
  */
 public record Tunables(
         Duration idleTimeout,
@@ -22,10 +25,11 @@ public record Tunables(
         Boolean maxProfileChosen,
         Retention retention,
         Readers readers,
-        Limits limits) {
+        Limits limits,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> more) {
 
     public Tunables {
-        // Events that are older than it have none.
+        // Earlier releases stored no pool mode.
         poolMode = Objects.requireNonNullElse(poolMode, PoolMode.TRANSACTION);
         // Earlier releases did not store who set the limits. Their defaults were always equal.
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
@@ -33,6 +37,33 @@ public record Tunables(
         retention = Objects.requireNonNullElse(retention, Retention.DEFAULT);
         readers = Objects.requireNonNullElse(readers, Readers.NONE);
         limits = Objects.requireNonNullElse(limits, Limits.NONE);
+        more = Map.copyOf(Objects.requireNonNullElse(more, Map.of()));
+    }
+
+    /** With the default of each setting that has no field of its own. */
+    public Tunables(
+            Duration idleTimeout,
+            boolean autoscale,
+            Profile minProfile,
+            Profile maxProfile,
+            PoolMode poolMode,
+            Boolean minProfileChosen,
+            Boolean maxProfileChosen,
+            Retention retention,
+            Readers readers,
+            Limits limits) {
+        this(
+                idleTimeout,
+                autoscale,
+                minProfile,
+                maxProfile,
+                poolMode,
+                minProfileChosen,
+                maxProfileChosen,
+                retention,
+                readers,
+                limits,
+                Map.of());
     }
 
     /** Without limits on storage and WAL. */
@@ -102,20 +133,18 @@ public record Tunables(
     }
 
     public Tunables with(Retention changed) {
-        return new Tunables(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                changed,
-                readers,
-                limits);
+        return with(changed, readers, limits);
     }
 
     public Tunables with(Readers changed) {
+        return with(retention, changed, limits);
+    }
+
+    public Tunables with(Limits changed) {
+        return with(retention, readers, changed);
+    }
+
+    private Tunables with(Retention newRetention, Readers newReaders, Limits newLimits) {
         return new Tunables(
                 idleTimeout,
                 autoscale,
@@ -124,23 +153,25 @@ public record Tunables(
                 poolMode,
                 minProfileChosen,
                 maxProfileChosen,
-                retention,
-                changed,
-                limits);
+                newRetention,
+                newReaders,
+                newLimits,
+                more);
     }
 
-    public Tunables with(Limits changed) {
+    Tunables with(Duration newIdleTimeout, PoolMode newPoolMode, Map<String, String> newMore) {
         return new Tunables(
-                idleTimeout,
+                newIdleTimeout,
                 autoscale,
                 minProfile,
                 maxProfile,
-                poolMode,
+                newPoolMode,
                 minProfileChosen,
                 maxProfileChosen,
                 retention,
                 readers,
-                changed);
+                limits,
+                newMore);
     }
 
     /** The limits count as chosen if they differ from each other. */

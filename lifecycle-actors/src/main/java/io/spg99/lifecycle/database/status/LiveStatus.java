@@ -74,6 +74,7 @@ record LiveStatus(
                 tunables.maxProfileChosen(),
                 history,
                 readers,
-                tunables.limits());
+                tunables.limits(),
+                tunables.more());
     }
 }

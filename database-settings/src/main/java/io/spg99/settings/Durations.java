@@ -1,4 +1,4 @@
-package io.spg99.client;
+package io.spg99.settings;
 
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Durations as people type them. */
-final class Durations {
+public final class Durations {
 
-    static final String RULE = "must be a duration such as 30s, 5m, 1h30m or 2d, or a number of seconds";
+    public static final String RULE = "must be a duration such as 30s, 5m, 1h30m or 2d, or a number of seconds";
 
     private static final Pattern FORM = Pattern.compile("(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
             + "(?:(\\d{1,5}) ?(?:d|days?) ?)?"
@@ -26,9 +26,15 @@ final class Durations {
 
     private Durations() {}
 
-    static Optional<Duration> parse(String text) {
+    /** Reads a number without a unit as seconds. */
+    public static Optional<Duration> parse(String text) {
+        String form = text.strip();
+        return parseWithUnit(form.matches("\\d+") ? form + "s" : form);
+    }
+
+    public static Optional<Duration> parseWithUnit(String text) {
         String form = text.strip().toLowerCase(Locale.ROOT);
-        return (form.startsWith("p") ? iso(form) : withUnits(form.matches("\\d+") ? form + "s" : form))
+        return (form.startsWith("p") ? iso(form) : withUnits(form))
                 .filter(duration -> !duration.isNegative() && duration.compareTo(LONGEST) <= 0);
     }
 
@@ -53,8 +59,8 @@ final class Durations {
         return Optional.of(Duration.ofSeconds(seconds));
     }
 
-    /** As the API writes an idle timeout: {@code 1h30m}. */
-    static String format(Duration duration) {
+    /** Returns hours, minutes and seconds without those that are zero, such as {@code 1h30m}. */
+    public static String format(Duration duration) {
         long[] parts = {duration.toHours(), duration.toMinutesPart(), duration.toSecondsPart()};
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < parts.length; i++) {

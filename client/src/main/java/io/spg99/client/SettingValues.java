@@ -1,0 +1,59 @@
+package io.spg99.client;
+
+import io.spg99.settings.ByteLimit;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule;
+import io.spg99.settings.ValueType;
+import java.util.List;
+import java.util.Optional;
+
+/** Converts the value of a setting between what people type or read, and the API's JSON. */
+final class SettingValues {
+
+    private SettingValues() {}
+
+    /** Returns empty if the text breaks the {@link #rule}. A blank text does, because it may be an unset variable. */
+    static Optional<Json> parse(DatabaseSetting setting, String text) {
+        return text.isBlank()
+                ? Optional.empty()
+                : setting.type().parse(text.strip()).map(value -> json(setting, value));
+    }
+
+    static String rule(DatabaseSetting setting) {
+        return setting.type().equals(ValueType.Choice.PROFILE)
+                ? Size.choices()
+                : setting.type().rule();
+    }
+
+    /** @param value a canonical text */
+    static Json json(DatabaseSetting setting, String value) {
+        if (value.equals(DatabaseSetting.DERIVED)) {
+            return Json.NULL;
+        }
+        return setting.type()
+                .json(value)
+                .map(json -> json instanceof List<?> items
+                        ? Json.list(items.stream().map(Json::of).toList())
+                        : Json.of(json))
+                .orElse(Json.NULL);
+    }
+
+    /** @param text the {@link Json#text} of a value */
+    static String shown(String field, String text) {
+        DatabaseSetting setting = DatabaseSetting.named(field).orElseThrow();
+        return setting.type() instanceof ByteLimit limit && !text.isEmpty()
+                ? Cells.bytes(Double.parseDouble(text)) + limit.suffix()
+                : orDefault(setting, text);
+    }
+
+    /** Returns the guard that applies to a change from one {@link Json#text} to another. */
+    static Optional<Rule.Guard> guard(String field, String before, String after) {
+        return DatabaseSetting.named(field)
+                .flatMap(setting -> setting.guard(orDefault(setting, before), orDefault(setting, after)));
+    }
+
+    /** The text is empty for null, for an empty list, and for a setting that an older server lacks. */
+    private static String orDefault(DatabaseSetting setting, String text) {
+        return text.isEmpty() ? setting.defaultValue() : text;
+    }
+}

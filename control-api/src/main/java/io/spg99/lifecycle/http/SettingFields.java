@@ -1,0 +1,130 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.StoredSettings;
+import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule.Trait;
+import io.spg99.settings.ValueType;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Reads the settings that a request names, and checks them against their declarations. */
+record SettingFields(ApiServices services, ApiSettings platform) {
+
+    /** The settings of a new database. */
+    record Initial(Profile size, Tunables tunables, List<String> addresses) {}
+
+    CompletionStage<Initial> forNew(ApiRequest request) {
+        return initial(request, platform::initialValue);
+    }
+
+    CompletionStage<Initial> forBranch(ApiRequest request, DatabaseView parent) {
+        return services.catalog()
+                .allowedAddresses()
+                .of(parent.id())
+                .thenCompose(addresses -> initial(
+                        request,
+                        setting -> setting.is(Trait.INHERITED)
+                                ? StoredSettings.value(setting, parent, addresses)
+                                : platform.initialValue(setting)));
+    }
+
+    private CompletionStage<Initial> initial(ApiRequest request, Function<DatabaseSetting, String> unnamed) {
+        Map<DatabaseSetting, String> named = read(request.body(), platform::resetValue);
+        named.forEach((setting, value) -> requireMayRaise(request.key(), setting, unnamed.apply(setting), value));
+        Map<DatabaseSetting, String> all = new EnumMap<>(named);
+        DatabaseSetting.ALL.forEach(setting -> all.computeIfAbsent(setting, unnamed));
+        Tunables blank = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
+        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, with(blank, all)).after(all);
+        List<String> addresses =
+                ValueType.Addresses.ranges(all.computeIfAbsent(DatabaseSetting.ALLOWED_ADDRESSES, unnamed));
+        Initial initial = new Initial(sized.size().orElseThrow(), sized.tunables(), addresses);
+        return requireFormats(named).thenApply(done -> initial);
+    }
+
+    CompletionStage<Sizing.Result> forChange(ApiRequest request, DatabaseView view, List<String> addresses) {
+        Map<DatabaseSetting, String> named = read(request.body(), platform::resetValue);
+        Tunables tunables = with(StoredSettings.tunables(view), named);
+        Sizing.Result sized = new Sizing(view.size(), view.targetProfile(), tunables).after(named);
+        named.forEach((setting, value) -> {
+            String before = StoredSettings.value(setting, view, addresses);
+            requireMayRaise(request.key(), setting, before, value);
+            setting.guard(before, value)
+                    .ifPresent(guard -> KeyRights.require(
+                            request.key(),
+                            Permission.parse(guard.permission()).orElseThrow(),
+                            "this change of " + setting.field() + " " + guard.effect()));
+        });
+        return requireFormats(named).thenApply(done -> sized);
+    }
+
+    /** @param reset gives the value of a setting that is {@code null} in the body */
+    static Map<DatabaseSetting, String> read(JsonBody body, Function<DatabaseSetting, String> reset) {
+        Map<DatabaseSetting, String> named = new EnumMap<>(DatabaseSetting.class);
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            if (body.isNull(setting.field())) {
+                named.put(setting, reset.apply(setting));
+            } else {
+                read(body, setting.field(), setting.type()).ifPresent(value -> named.put(setting, value));
+            }
+        }
+        return named;
+    }
+
+    private static Optional<String> read(JsonBody body, String field, ValueType type) {
+        return switch (type) {
+            case ValueType.Flag flag -> body.bool(field).map(String::valueOf);
+            case ValueType.Choice choice ->
+                body.word(field, text -> type.parse(text).filter(text::equals), choice.words());
+            case ValueType.Addresses addresses -> AddressesField.read(body).map(ValueType.Addresses::format);
+            case ValueType.Expiry expiry ->
+                body.shown(field)
+                        .filter(ValueType.NEVER::equals)
+                        .or(() -> body.expiry(field).map(Instant::toString));
+            default -> body.scalar(field, text -> type.parse(text.strip()), "must be " + type.rule());
+        };
+    }
+
+    private static Tunables with(Tunables before, Map<DatabaseSetting, String> values) {
+        Tunables after = before;
+        for (Map.Entry<DatabaseSetting, String> entry : values.entrySet()) {
+            after = StoredSettings.with(after, entry.getKey(), entry.getValue());
+        }
+        return after;
+    }
+
+    private static void requireMayRaise(ApiKey key, DatabaseSetting setting, String before, String after) {
+        if (setting.is(Trait.TENANTS_ONLY_LOWER)
+                && key.tenantId().isPresent()
+                && setting.type().isLower(before, after)) {
+            throw ApiError.forbidden(
+                    "this API key can only lower field \"%s\", which is %s: ask the operator to raise it"
+                            .formatted(setting.field(), before),
+                    Map.of("scope", key.scope().word()));
+        }
+    }
+
+    /** Fails while a node is a member that would neither enforce nor keep one of the values. */
+    private CompletionStage<Void> requireFormats(Map<DatabaseSetting, String> named) {
+        CompletionStage<Void> checked = CompletableFuture.completedStage(null);
+        for (DatabaseSetting setting : named.keySet()) {
+            Optional<Integer> format = setting.oldestFormat();
+            if (format.isPresent() && !setting.defaultValue().equals(named.get(setting))) {
+                checked = checked.thenCompose(done -> FeatureGate.require(services, format.get(), setting.field()));
+            }
+        }
+        return checked;
+    }
+}

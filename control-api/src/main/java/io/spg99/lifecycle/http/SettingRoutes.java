@@ -1,0 +1,33 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Lists the settings of a database. The Console builds its form from them, and {@code apply} reads the defaults. */
+record SettingRoutes(ApiSettings platform) {
+
+    List<Route> routes() {
+        return List.of(Route.of(HttpMethods.GET, "/v2/database-settings", this::list));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        List<?> items = DatabaseSetting.ALL.stream().map(this::describe).toList();
+        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", items)));
+    }
+
+    private Map<String, Object> describe(DatabaseSetting setting) {
+        ValueType type = setting.type();
+        List<String> choices = type instanceof ValueType.Choice choice ? choice.words() : List.of();
+        Optional<String> reset =
+                Optional.of(platform.resetValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
+        return Map.of("name", setting.field(), "form", type.placeholder(), "choices", choices, "default", reset);
+    }
+}

@@ -1,0 +1,89 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.settings.ByteLimit;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule;
+import io.spg99.settings.ValueType;
+import java.util.List;
+
+/** Adds the declared settings to the schemas of {@code openapi.json}. */
+final class SettingSchemas {
+
+    private SettingSchemas() {}
+
+    static void addTo(JsonNode document) {
+        for (String name : List.of("Database", "CreateDatabase", "ChangeDatabase", "AdoptTimeline")) {
+            ObjectNode properties = document.withObject("/components/schemas/" + name + "/properties");
+            boolean request = !name.equals("Database");
+            for (DatabaseSetting setting : DatabaseSetting.ALL) {
+                ObjectNode schema = schema(setting.type(), request);
+                boolean nullable =
+                        request || setting.type().json(setting.defaultValue()).isEmpty();
+                String description = setting.description() + (request ? rules(setting) : "");
+                properties.set(setting.field(), (nullable ? orNull(schema) : schema).put("description", description));
+            }
+        }
+    }
+
+    private static ObjectNode schema(ValueType type, boolean request) {
+        ObjectNode schema = Json.MAPPER.createObjectNode();
+        if (type.equals(ValueType.Choice.PROFILE)) {
+            return schema.put("$ref", "#/components/schemas/Profile");
+        }
+        schema.put("type", "string");
+        return switch (type) {
+            case ValueType.Flag flag -> schema.put("type", "boolean");
+            case ValueType.Choice choice -> schema.set("enum", Json.MAPPER.valueToTree(choice.words()));
+            case ValueType.Count count ->
+                schema.put("type", "integer").put("minimum", 0).put("maximum", count.most());
+            case ValueType.Addresses addresses -> {
+                schema.putObject("items").put("type", "string");
+                yield schema.put("type", "array").put("maxItems", AddressesField.MAX_RANGES);
+            }
+            case ByteLimit limit ->
+                request ? schema : schema.put("type", "integer").put("format", "int64");
+            case ValueType.Expiry expiry -> request ? schema : schema.put("format", "date-time");
+            default -> schema;
+        };
+    }
+
+    private static ObjectNode orNull(ObjectNode schema) {
+        if (schema.has("$ref")) {
+            ObjectNode either = schema.objectNode();
+            either.putArray("oneOf").add(schema).addObject().put("type", "null");
+            return either;
+        }
+        if (schema.has("enum")) {
+            schema.withArrayProperty("enum").addNull();
+        }
+        return schema.set("type", schema.arrayNode().add(schema.get("type")).add("null"));
+    }
+
+    /** The default is only in this text, because a generated client sends a schema's default with every change. */
+    private static String rules(DatabaseSetting setting) {
+        StringBuilder text = new StringBuilder();
+        if (!(setting.type() instanceof ValueType.Flag)) {
+            text.append(" It can be ").append(setting.type().rule()).append('.');
+        }
+        String value = setting.defaultValue();
+        text.append(
+                value.equals(DatabaseSetting.DERIVED)
+                        ? " null resets it."
+                        : " null resets it, by default to " + value + ".");
+        setting.rules().forEach(rule -> text.append(sentence(rule)));
+        return text.toString();
+    }
+
+    private static String sentence(Rule rule) {
+        return switch (rule) {
+            case Rule.Trait.INHERITED -> " A branch inherits it.";
+            case Rule.Trait.FOR_BRANCH_KEYS -> " A branch key may set it.";
+            case Rule.Trait.TENANTS_ONLY_LOWER -> " A key of one tenant can only lower it.";
+            case Rule.Guard guard -> " A change that %s needs %s.".formatted(guard.effect(), guard.permission());
+            case Rule.OldestFormat format -> " All nodes must know format %d.".formatted(format.number());
+        };
+    }
+}

@@ -1,0 +1,164 @@
+package io.spg99.settings;
+
+import static io.spg99.settings.Rule.Trait.FOR_BRANCH_KEYS;
+import static io.spg99.settings.Rule.Trait.INHERITED;
+import static io.spg99.settings.Rule.Trait.TENANTS_ONLY_LOWER;
+import static io.spg99.settings.ValueType.Choice.PROFILE;
+
+import io.spg99.settings.Rule.Guard;
+import io.spg99.settings.Rule.OldestFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Declares each setting of a database: its type, its default, a sentence for help pages, and its rules. The API,
+ * OpenAPI, the audit log, the client and the Console follow from this list. The names are public and stored, so never
+ * rename a constant. CONTRIBUTING.md shows how to add one.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // Types and rules are records with unmodifiable lists.
+public enum DatabaseSetting {
+    SIZE(
+            PROFILE,
+            DatabaseSetting.DERIVED,
+            "The size (default: L1, or the smallest size for autoscaling).",
+            FOR_BRANCH_KEYS),
+    IDLE_TIMEOUT(
+            new ValueType.Timeout(),
+            "5m",
+            "Stop the database after this long without use: 30s, 5m, 1h, never.",
+            FOR_BRANCH_KEYS),
+    MIN_PROFILE(
+            PROFILE,
+            DatabaseSetting.DERIVED,
+            "The smallest size for autoscaling (default: the size).",
+            FOR_BRANCH_KEYS),
+    MAX_PROFILE(PROFILE, DatabaseSetting.DERIVED, "The largest size for autoscaling (default: L5).", FOR_BRANCH_KEYS),
+    AUTOSCALE(new ValueType.Flag(), "false", "Whether the size follows the load.", FOR_BRANCH_KEYS),
+    POOL_MODE(
+            new ValueType.Choice(List.of("transaction", "session")),
+            "transaction",
+            "How long a client keeps a server connection, from its next login.",
+            INHERITED,
+            FOR_BRANCH_KEYS),
+    ALLOWED_ADDRESSES(
+            new ValueType.Addresses(), "any", "The client addresses or CIDR ranges, with commas; or any.", INHERITED),
+    LOGICAL_REPLICATION(
+            new ValueType.Flag(),
+            "false",
+            "Whether consumers may stream changes. Off drops all slots.",
+            new Guard("can_scale", "drops all slots"),
+            new OldestFormat(5)),
+    REPLICAS(new ValueType.Count(5), "0", "The most read replicas that may run: 0 to 5.", new OldestFormat(5)),
+    MAX_STORAGE_BYTES(
+            ByteLimit.SIZE,
+            "none",
+            "The most that tables and indexes may take: 10GB, 512MiB, none.",
+            INHERITED,
+            FOR_BRANCH_KEYS,
+            TENANTS_ONLY_LOWER,
+            new OldestFormat(5)),
+    MAX_WAL_RATE(
+            ByteLimit.RATE,
+            "none",
+            "The most WAL that the database may write: 20MB/s, none.",
+            INHERITED,
+            FOR_BRANCH_KEYS,
+            TENANTS_ONLY_LOWER,
+            new OldestFormat(5)),
+    HISTORY_RETENTION(
+            new ValueType.Period(),
+            "1d",
+            "How far back it can be restored: 0, 12h, up to 35d.",
+            FOR_BRANCH_KEYS,
+            new Guard("can_delete", "deletes older history")),
+    EXPIRES_AT(
+            new ValueType.Expiry(),
+            "never",
+            "When it is deleted: a time, a duration such as 2d, or never.",
+            FOR_BRANCH_KEYS,
+            new Guard("can_delete", "deletes the database at that time"));
+
+    /** Stands for a default that depends on the other settings of the database. */
+    public static final String DERIVED = "default";
+
+    public static final List<DatabaseSetting> ALL = List.of(values());
+
+    private final String field = name().toLowerCase(Locale.ROOT);
+    private final ValueType type;
+    private final String defaultValue;
+    private final String description;
+    private final List<Rule> rules;
+
+    DatabaseSetting(ValueType type, String defaultValue, String description, Rule... rules) {
+        this.type = type;
+        this.defaultValue = defaultValue;
+        this.description = description;
+        this.rules = List.of(rules);
+    }
+
+    public static Optional<DatabaseSetting> named(String field) {
+        return ALL.stream().filter(setting -> setting.field.equals(field)).findFirst();
+    }
+
+    /** Returns {@code others}, followed by the names of all settings. */
+    public static List<String> fieldsAnd(String... others) {
+        return Stream.concat(Stream.of(others), ALL.stream().map(DatabaseSetting::field))
+                .toList();
+    }
+
+    /** The name in the API, in a file of {@code spg99 apply} and in storage. */
+    public String field() {
+        return field;
+    }
+
+    public ValueType type() {
+        return type;
+    }
+
+    /** A database that stores no value has this one, so it must never change after a release. */
+    public String defaultValue() {
+        return defaultValue;
+    }
+
+    /** If the platform's configuration has this path, its value replaces the default for new databases. */
+    public String defaultPath() {
+        return "spg99.lifecycle.default-" + field.replace('_', '-');
+    }
+
+    /** Returns the value under this setting's name, or else the default. */
+    public String valueIn(Map<String, String> values) {
+        return values.getOrDefault(field, defaultValue);
+    }
+
+    public String description() {
+        return description;
+    }
+
+    public List<Rule> rules() {
+        return rules;
+    }
+
+    public boolean is(Rule.Trait trait) {
+        return rules.contains(trait);
+    }
+
+    public Optional<Integer> oldestFormat() {
+        return rule(OldestFormat.class).map(OldestFormat::number);
+    }
+
+    public boolean isGuarded() {
+        return rule(Guard.class).isPresent();
+    }
+
+    /** Returns the guard that applies to this change of an existing database. */
+    public Optional<Guard> guard(String before, String after) {
+        return rule(Guard.class).filter(guard -> type.isLower(after, before));
+    }
+
+    private <R extends Rule> Optional<R> rule(Class<R> kind) {
+        return rules.stream().filter(kind::isInstance).map(kind::cast).findFirst();
+    }
+}

@@ -1,0 +1,24 @@
+package io.spg99.settings;
+
+/** What a {@link DatabaseSetting} declares besides its type and its default. */
+public sealed interface Rule {
+
+    enum Trait implements Rule {
+        /** A new branch gets its parent's value, unless the request names another. */
+        INHERITED,
+        /** A branch key may set it. All other settings are closed to these keys. */
+        FOR_BRANCH_KEYS,
+        /** It protects other tenants, so a key of one tenant cannot raise it. */
+        TENANTS_ONLY_LOWER
+    }
+
+    /**
+     * Lowering the value of an existing database, or turning it off, needs {@code permission}.
+     *
+     * @param effect what that change does, such as "drops all slots"
+     */
+    record Guard(String permission, String effect) implements Rule {}
+
+    /** A request may name another value than the default only if all nodes know this format. */
+    record OldestFormat(int number) implements Rule {}
+}

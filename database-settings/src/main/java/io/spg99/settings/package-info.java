@@ -1,0 +1,5 @@
+/** The declarations of a database's settings. The server and the client share them, so they use only the JDK. */
+@NullMarked
+package io.spg99.settings;
+
+import org.jspecify.annotations.NullMarked;

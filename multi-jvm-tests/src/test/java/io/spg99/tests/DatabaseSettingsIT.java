@@ -1,0 +1,171 @@
+package io.spg99.tests;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule.Trait;
+import io.spg99.storage.file.FileTree;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Walks every declared setting through each way to set it, reset it and keep it. */
+@Slow
+class DatabaseSettingsIT {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String DBS = "/v2/tenants/demo/dbs";
+    private static final ObjectNode NULLS = each(setting -> NullNode.getInstance());
+    private static final ObjectNode SAMPLES = each(setting -> JSON.valueToTree(sample(setting)));
+
+    /** Returns a value other than the default, as the API shows it. A setting without one does not compile. */
+    private static Object sample(DatabaseSetting setting) {
+        return switch (setting) {
+            case SIZE -> "L3";
+            case IDLE_TIMEOUT -> "1h30m";
+            case MIN_PROFILE -> "L2";
+            case MAX_PROFILE -> "L4";
+            case AUTOSCALE, LOGICAL_REPLICATION -> true;
+            case POOL_MODE -> "session";
+            case ALLOWED_ADDRESSES -> List.of("127.0.0.1", "10.0.0.0/8");
+            case REPLICAS -> 2;
+            case MAX_STORAGE_BYTES -> 10_000_000_000L;
+            case MAX_WAL_RATE -> 20_000_000;
+            case HISTORY_RETENTION -> "7d";
+            case EXPIRES_AT -> "2099-01-01T00:00:00Z";
+        };
+    }
+
+    @Test
+    void givenEveryDeclaredSetting_whenItIsSetAndResetInEachWay_thenAllWaysAgreeAndARestartKeepsIt() throws Exception {
+        Path directory = DevProcess.temporaryDirectory();
+        try {
+            ObjectNode defaults;
+            ObjectNode inherited;
+            // A reset must lead to the operator's default, which the client cannot know by itself.
+            try (DevProcess dev = DevProcess.start(directory.resolve("data"), "--idle-timeout", "7m")) {
+                defaults = send(dev, "PUT", "/plain", JSON.createObjectNode());
+                assertEquals("7m", defaults.path("idle_timeout").asText());
+                assertEquals(SAMPLES, send(dev, "POST", "", SAMPLES.deepCopy().put("name", "full")));
+                assertEquals(defaults, send(dev, "PUT", "/nulls", NULLS));
+                for (DatabaseSetting setting : DatabaseSetting.ALL) {
+                    changeAndReset(dev, setting.field(), defaults);
+                }
+                apply(dev, SAMPLES, SAMPLES);
+                apply(dev, NULLS, defaults);
+                setAndUnset(dev, defaults);
+
+                inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()));
+                assertEquals(
+                        inherited, send(dev, "PUT", "/branch", JSON.readTree("{\"from\":{\"database\":\"full\"}}")));
+                assertEquals(SAMPLES, send(dev, "PUT", "/nulls", SAMPLES));
+            }
+            try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
+                Map.of("plain", defaults, "full", SAMPLES, "nulls", SAMPLES, "branch", inherited)
+                        .forEach((name, expected) -> assertStored(dev, name, expected));
+            }
+        } finally {
+            FileTree.delete(directory);
+        }
+    }
+
+    private static void changeAndReset(DevProcess dev, String field, ObjectNode defaults) {
+        assertNotEquals(defaults.get(field), SAMPLES.get(field), field);
+        assertEquals(
+                SAMPLES.get(field),
+                send(dev, "PATCH", "/plain", SAMPLES.deepCopy().retain(field)).get(field),
+                field);
+        await(field + " is in the audit log")
+                .atMost(Limits.HANG)
+                .until(() -> dev.api()
+                        .get("/v2/audit")
+                        .body()
+                        .findValuesAsText("setting")
+                        .contains(field));
+        assertEquals(defaults, send(dev, "PATCH", "/plain", NULLS.deepCopy().retain(field)), field);
+    }
+
+    private static void apply(DevProcess dev, ObjectNode wanted, ObjectNode expected) throws Exception {
+        String file = "{\"tenants\": {\"demo\": {\"databases\": {\"plain\": %s}}}}".formatted(wanted);
+        client(dev, file, List.of("apply", "-f", "-"));
+        assertStored(dev, "plain", expected);
+        String again = client(dev, file, List.of("apply", "-f", "-"));
+        assertTrue(again.contains("Nothing to change"), again);
+    }
+
+    private static void setAndUnset(DevProcess dev, ObjectNode defaults) throws Exception {
+        List<String> set = new ArrayList<>(List.of("db", "set", "demo/plain"));
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
+            Object value = sample(setting);
+            set.add(
+                    value instanceof Boolean on
+                            ? (on ? "on" : "off")
+                            : value.toString().replaceAll("[\\[\\]]", ""));
+        }
+        String summary = client(dev, "", set);
+        DatabaseSetting.fieldsAnd().forEach(field -> assertTrue(summary.contains(field + " "), field + summary));
+        assertStored(dev, "plain", SAMPLES);
+        client(dev, "", List.of("db", "set", "demo/plain", "--unset", String.join(",", DatabaseSetting.fieldsAnd())));
+        assertStored(dev, "plain", defaults);
+    }
+
+    /** The list comes from the catalog, and the single database from its actor. */
+    private static void assertStored(DevProcess dev, String name, ObjectNode expected) {
+        JsonNode listed = dev.api()
+                .get(DBS)
+                .body()
+                .path("items")
+                .valueStream()
+                .filter(item -> item.path("name").asText().equals(name))
+                .findFirst()
+                .orElseThrow();
+        assertEquals(expected, settings(listed), name);
+        assertEquals(expected, settings(dev.api().database("demo", name)), name);
+    }
+
+    private static ObjectNode send(DevProcess dev, String method, String path, JsonNode body) {
+        ApiClient.Answer answer = dev.api().call(method, DBS + path, body.toString());
+        assertEquals(2, answer.status() / 100, body + " " + answer);
+        return settings(answer.body());
+    }
+
+    private static String client(DevProcess dev, String input, List<String> words) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("../spg99").redirectErrorStream(true);
+        builder.command().addAll(words);
+        builder.environment().remove("SPG99_PROFILE");
+        builder.environment().putAll(Map.of("SPG99_URL", dev.get("api_url"), "SPG99_TOKEN", dev.get("api_key")));
+        Process process = builder.start();
+        try (OutputStream in = process.getOutputStream()) {
+            in.write(input.getBytes(StandardCharsets.UTF_8));
+        }
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        return output;
+    }
+
+    private static ObjectNode settings(JsonNode database) {
+        return each(setting -> database.required(setting.field()));
+    }
+
+    private static ObjectNode each(Function<DatabaseSetting, JsonNode> value) {
+        ObjectNode object = JSON.createObjectNode();
+        DatabaseSetting.ALL.forEach(setting -> object.set(setting.field(), value.apply(setting)));
+        return object;
+    }
+}

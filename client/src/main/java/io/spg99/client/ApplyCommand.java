@@ -126,10 +126,11 @@ final class ApplyCommand {
         return defaults;
     }
 
-    /** Replaces each null with its value, so that a second run finds nothing to change. */
+    /** Replaces each "default" with its value, so that a second run finds nothing to change. */
     private static DesiredState.Database withDefaults(DesiredState.Database database, Map<String, Json> defaults) {
         Map<String, Json> settings = new LinkedHashMap<>(database.settings());
-        settings.replaceAll((field, value) -> value.isNull() ? defaults.getOrDefault(field, value) : value);
+        settings.replaceAll(
+                (field, value) -> value.equals(SettingValues.RESET) ? defaults.getOrDefault(field, value) : value);
         return new DesiredState.Database(database.name(), settings);
     }
 

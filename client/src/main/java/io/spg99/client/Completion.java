@@ -1,6 +1,5 @@
 package io.spg99.client;
 
-import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -140,7 +139,6 @@ final class Completion {
             case "GROUP" ->
                 GroupCommands.groups(call).stream()
                         .map(group -> group.get("group").text());
-            case "SETTINGS" -> DatabaseSetting.fieldsAnd().stream();
             case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };

@@ -56,7 +56,6 @@ final class DatabaseCommands {
                                 "TENANT/DB",
                                 "Change the settings of a database. Clients stay connected.",
                                 DatabaseCommands::set)))
-                        .option("--unset SETTINGS", "Reset these settings, with commas. This removes a limit.")
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
@@ -64,7 +63,7 @@ final class DatabaseCommands {
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",
                                 "acme/shop --history-retention 7d",
-                                "acme/shop --unset idle_timeout,max_profile"),
+                                "acme/shop --idle-timeout default"),
                 Watch.optional(Command.of(
                                 "db start",
                                 "TENANT/DB",
@@ -237,7 +236,7 @@ final class DatabaseCommands {
         }
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
-                    + ", --unset, --postgres-build");
+                    + ", --postgres-build");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {

@@ -37,7 +37,7 @@ record DesiredState(List<Tenant> tenants) {
 
     record Tenant(String name, List<Database> databases) {}
 
-    /** @param settings those that the file names, as the API takes them; null resets one */
+    /** @param settings those that the file names, as the API takes them */
     record Database(String name, Map<String, Json> settings) {}
 
     /** A mapping or a name in the file, and where it is. */
@@ -46,7 +46,7 @@ record DesiredState(List<Tenant> tenants) {
     boolean resetsAny() {
         return tenants.stream()
                 .flatMap(tenant -> tenant.databases().stream())
-                .anyMatch(database -> database.settings().containsValue(Json.NULL));
+                .anyMatch(database -> database.settings().containsValue(SettingValues.RESET));
     }
 
     static DesiredState parse(byte[] file) {
@@ -206,17 +206,25 @@ record DesiredState(List<Tenant> tenants) {
 
     private static Map<String, Json> settings(Node database) {
         Map<String, Json> settings = new LinkedHashMap<>();
-        fields(database, DatabaseSetting.fieldsAnd("name")).forEach((field, node) -> {
-            // Only a written null resets. A template leaves nothing after the colon if its variable is unset.
-            if (!isNothing(node) || !text(node).isEmpty()) {
-                DatabaseSetting.named(field).ifPresent(setting -> settings.put(field, value(setting, node)));
-            }
-        });
+        fields(database, DatabaseSetting.fieldsAnd("name"))
+                .forEach((field, node) -> DatabaseSetting.named(field)
+                        .filter(setting -> !isAbsent(setting, node))
+                        .ifPresent(setting -> settings.put(field, value(setting, node))));
         return settings;
+    }
+
+    /** A written null means what it means in the API. Nothing after the colon never changes a setting. */
+    private static boolean isAbsent(DatabaseSetting setting, Node node) {
+        return isNothing(node)
+                && (text(node).isEmpty() || setting.type().nullValue().isEmpty());
     }
 
     private static Json value(DatabaseSetting setting, Node node) {
         if (isNothing(node)) {
+            if (setting.type() instanceof ValueType.Addresses) {
+                // Templates write null for a missing value, and that must not open a database to everyone.
+                throw wrong(line(node), setting.field() + " is null: write any to allow all addresses, or remove it");
+            }
             return Json.NULL;
         }
         String text = setting.type() instanceof ValueType.Addresses && node instanceof SequenceNode list

@@ -34,27 +34,11 @@ final class SettingOptions {
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             call.value(name(setting)).ifPresent(text -> body.with(setting.field(), value(call, setting, text)));
         }
-        for (String word :
-                call.value("--unset").map(list -> List.of(list.split(","))).orElse(List.of())) {
-            DatabaseSetting setting = toUnset(word.strip());
-            if (call.has(name(setting))) {
-                throw Failure.wrongCall("give either %s or --unset %s".formatted(name(setting), word));
-            }
-            body.with(setting.field(), Json.NULL);
-        }
         return body;
     }
 
-    private static DatabaseSetting toUnset(String word) {
-        return DatabaseSetting.ALL.stream()
-                .filter(setting -> setting.field().equals(word) || name(setting).equals("--" + word))
-                .findFirst()
-                .orElseThrow(() -> Failure.wrongCall("--unset %s: must be one of %s"
-                        .formatted(word, String.join(", ", DatabaseSetting.fieldsAnd()))));
-    }
-
     private static Json value(Call call, DatabaseSetting setting, String text) {
-        if (setting.type() instanceof ValueType.Expiry) {
+        if (setting.type() instanceof ValueType.Expiry && !DatabaseSetting.isReset(text)) {
             return DatabaseCommands.expiry(call, text);
         }
         return SettingValues.parse(setting, text)

@@ -10,10 +10,15 @@ import java.util.Optional;
 /** Converts the value of a setting between what people type or read, and the API's JSON. */
 final class SettingValues {
 
+    static final Json RESET = Json.of(DatabaseSetting.RESET);
+
     private SettingValues() {}
 
     /** Returns empty if the text breaks the {@link #rule}. A blank text does, because it may be an unset variable. */
     static Optional<Json> parse(DatabaseSetting setting, String text) {
+        if (DatabaseSetting.isReset(text)) {
+            return Optional.of(RESET);
+        }
         return text.isBlank()
                 ? Optional.empty()
                 : setting.type().parse(text.strip()).map(value -> json(setting, value));
@@ -27,9 +32,6 @@ final class SettingValues {
 
     /** @param value a canonical text */
     static Json json(DatabaseSetting setting, String value) {
-        if (value.equals(DatabaseSetting.DERIVED)) {
-            return Json.NULL;
-        }
         return setting.type()
                 .json(value)
                 .map(json -> json instanceof List<?> items

@@ -40,9 +40,12 @@ final class SettingsChange {
         this.sent = new LinkedHashMap<>(wanted);
         this.autoscale =
                 wanted.getOrDefault("autoscale", found.get("autoscale")).isTrue();
-        sent.replace("size", Json.NULL, Json.of(autoscale ? limit("min_profile").orElse(SMALLEST) : SMALLEST));
+        sent.replace(
+                "size",
+                SettingValues.RESET,
+                Json.of(autoscale ? limit("min_profile").orElse(SMALLEST) : SMALLEST));
         // A limit that already follows the size needs no reset.
-        sent.entrySet().removeIf(entry -> entry.getValue().isNull() && isDefault(entry.getKey()));
+        sent.entrySet().removeIf(entry -> entry.getValue().equals(SettingValues.RESET) && isDefault(entry.getKey()));
         this.wantedSize = Optional.ofNullable(sent.get("size")).map(Json::text);
         if (staysAutoscaled() && wantedSize.equals(Optional.of(found.get("size").text()))) {
             // Sending it would undo what the autoscaler has done since.
@@ -173,7 +176,7 @@ final class SettingsChange {
         boolean kept = found.has(field) && !isDefault(field);
         return Optional.ofNullable(sent.get(field))
                 .or(() -> kept ? Optional.of(found.get(field)) : Optional.empty())
-                .filter(value -> !value.isNull())
+                .filter(value -> !value.equals(SettingValues.RESET))
                 .map(Json::text);
     }
 

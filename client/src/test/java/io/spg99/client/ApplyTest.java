@@ -282,14 +282,19 @@ class ApplyTest {
     }
 
     @Test
-    void aWrittenNullResetsASettingAndAMissingValueDoesNot() {
+    void defaultResetsASettingAndNullOnlyRemovesALimit() {
         shop().with("max_storage_bytes", 1_000_000_000)
                 .with("history_retention", "7d")
                 .with("max_profile_chosen", true);
 
         assertEquals("max_storage_bytes 1.0 GB -> none", shopChanges("max_storage_bytes: null"));
-        assertEquals("history_retention 7d -> 1d (deletes older history)", shopChanges("history_retention: ~"));
-        assertEquals("max_profile L1 -> default", shopChanges("size: null, min_profile: null, max_profile: null"));
-        assertEquals("", shopChanges("history_retention: "));
+        assertEquals("history_retention 7d -> 1d (deletes older history)", shopChanges("history_retention: default"));
+        assertEquals(
+                "max_profile L1 -> default", shopChanges("size: default, min_profile: default, max_profile: default"));
+        assertEquals("", shopChanges("history_retention: null, max_storage_bytes: "));
+        assertThrows(
+                Failure.class,
+                () -> DesiredState.parse("tenants: {acme: {databases: {shop: {allowed_addresses: null}}}}"
+                        .getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -77,7 +77,7 @@ let declared;
 /** The Replication tab has these settings. */
 const ELSEWHERE = ['replicas', 'logical_replication'];
 
-/** Returns a field as the API takes it. An empty field resets its setting. @param {HTMLInputElement} field */
+/** Returns a field as the API takes it. An empty field means none. @param {HTMLInputElement} field */
 function settingOf({ name, type, checked, value }) {
   if (name !== 'expires_at') {
     return type === 'checkbox' ? checked : value || null;
@@ -415,14 +415,14 @@ export class DatabasePage {
     if (choices.length > 0) {
       return html`<label>${t(name)}<select name=${name} ?disabled=${fixed} .value=${this.edited ? noChange : asTyped(value)}>
         ${choices.map((choice) => html`<option value=${choice} ?selected=${choice === value}>${profileText(t(choice))}</option>`)}
-        ${reset ? nothing : html`<option value="">${t('by_default')}</option>`}
+        ${reset ? nothing : html`<option value="default">${t('by_default')}</option>`}
       </select><small>${hint}</small></label>`;
     }
     const isExpiry = name === 'expires_at';
     const expiry = isExpiry && (this.touched.has(name) ? parseExpiry(this.expiry, serverTime())?.at : value);
     const unit = { SIZE: 'MB', RATE: 'MB/s' }[form];
     const text = value && unit ? `${value / 1e6} ${unit}` : value && isExpiry ? localText(Date.parse(value)) : [value].flat().join(', ');
-    return html`<label>${t(name)}<input name=${name} autocomplete="off" placeholder=${t(reset ?? '')} ?disabled=${fixed} .defaultValue=${text} /><small>
+    return html`<label>${t(name)}<input name=${name} autocomplete="off" ?required=${form === 'TIME' && !isExpiry} ?disabled=${fixed} .defaultValue=${text} /><small>
       ${expiry ? html`<span class="problem">${t('expires_at_is', { moment: moment(expiry) })}</span>` : nothing} ${unit ? t('limit_hint') : hint}
     </small></label>`;
   }

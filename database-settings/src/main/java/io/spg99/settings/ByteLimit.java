@@ -41,6 +41,11 @@ public record ByteLimit(String placeholder, long least, String suffix, String ru
     }
 
     @Override
+    public Optional<String> nullValue() {
+        return Optional.of(NONE);
+    }
+
+    @Override
     public boolean isLower(String value, String other) {
         return json(value).orElse(Long.MAX_VALUE) < json(other).orElse(Long.MAX_VALUE);
     }

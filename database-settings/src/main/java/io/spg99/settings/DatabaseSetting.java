@@ -81,8 +81,11 @@ public enum DatabaseSetting {
             FOR_BRANCH_KEYS,
             new Guard("can_delete", "deletes the database at that time"));
 
-    /** Stands for a default that depends on the other settings of the database. */
-    public static final String DERIVED = "default";
+    /** This value resets any setting to the value of a new database. */
+    public static final String RESET = "default";
+
+    /** A default that depends on the other settings of the database has no other name. */
+    public static final String DERIVED = RESET;
 
     public static final List<DatabaseSetting> ALL = List.of(values());
 
@@ -101,6 +104,10 @@ public enum DatabaseSetting {
 
     public static Optional<DatabaseSetting> named(String field) {
         return ALL.stream().filter(setting -> setting.field.equals(field)).findFirst();
+    }
+
+    public static boolean isReset(String text) {
+        return text.strip().equalsIgnoreCase(RESET);
     }
 
     /** Returns {@code others}, followed by the names of all settings. */

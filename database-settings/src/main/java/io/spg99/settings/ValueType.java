@@ -29,6 +29,14 @@ public interface ValueType {
         return Optional.of(value);
     }
 
+    /**
+     * Returns the value that {@code null} stands for in a request. Without one, {@code null} changes nothing, because
+     * many programs write it for each field that they do not set.
+     */
+    default Optional<String> nullValue() {
+        return Optional.empty();
+    }
+
     /** A type without an order counts each change as lower, so that no change passes a guard unchecked. */
     default boolean isLower(String value, String other) {
         return !value.equals(other);
@@ -197,6 +205,11 @@ public interface ValueType {
         }
 
         @Override
+        public Optional<String> nullValue() {
+            return Optional.of(NEVER);
+        }
+
+        @Override
         public Optional<String> json(String value) {
             return time(value).map(Instant::toString);
         }
@@ -233,6 +246,11 @@ public interface ValueType {
         public Optional<String> parse(String text) {
             // An unset variable in a script must not open the database to everyone.
             return text.matches("[,\\s]*") ? Optional.empty() : Optional.of(format(ranges(text)));
+        }
+
+        @Override
+        public Optional<String> nullValue() {
+            return Optional.of(ANY);
         }
 
         @Override

@@ -30,7 +30,7 @@ class DatabaseSettingsIT {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String DBS = "/v2/tenants/demo/dbs";
-    private static final ObjectNode NULLS = each(setting -> NullNode.getInstance());
+    private static final ObjectNode RESETS = each(setting -> JSON.valueToTree("default"));
     private static final ObjectNode SAMPLES = each(setting -> JSON.valueToTree(sample(setting)));
 
     /** Returns a value other than the default, as the API shows it. A setting without one does not compile. */
@@ -62,21 +62,22 @@ class DatabaseSettingsIT {
                 defaults = send(dev, "PUT", "/plain", JSON.createObjectNode());
                 assertEquals("7m", defaults.path("idle_timeout").asText());
                 assertEquals(SAMPLES, send(dev, "POST", "", SAMPLES.deepCopy().put("name", "full")));
-                assertEquals(defaults, send(dev, "PUT", "/nulls", NULLS));
+                assertEquals(defaults, send(dev, "PUT", "/reset", RESETS));
                 for (DatabaseSetting setting : DatabaseSetting.ALL) {
                     changeAndReset(dev, setting.field(), defaults);
                 }
                 apply(dev, SAMPLES, SAMPLES);
-                apply(dev, NULLS, defaults);
-                setAndUnset(dev, defaults);
+                assertNullOnlyRemoves(dev, defaults);
+                apply(dev, RESETS, defaults);
+                setAndReset(dev, defaults);
 
                 inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()));
                 assertEquals(
                         inherited, send(dev, "PUT", "/branch", JSON.readTree("{\"from\":{\"database\":\"full\"}}")));
-                assertEquals(SAMPLES, send(dev, "PUT", "/nulls", SAMPLES));
+                assertEquals(SAMPLES, send(dev, "PUT", "/reset", SAMPLES));
             }
             try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
-                Map.of("plain", defaults, "full", SAMPLES, "nulls", SAMPLES, "branch", inherited)
+                Map.of("plain", defaults, "full", SAMPLES, "reset", SAMPLES, "branch", inherited)
                         .forEach((name, expected) -> assertStored(dev, name, expected));
             }
         } finally {
@@ -97,7 +98,19 @@ class DatabaseSettingsIT {
                         .body()
                         .findValuesAsText("setting")
                         .contains(field));
-        assertEquals(defaults, send(dev, "PATCH", "/plain", NULLS.deepCopy().retain(field)), field);
+        assertEquals(defaults, send(dev, "PATCH", "/plain", RESETS.deepCopy().retain(field)), field);
+    }
+
+    /** Programs write null for the fields that they do not set, and must not lose history or slots by that. */
+    private static void assertNullOnlyRemoves(DevProcess dev, ObjectNode defaults) throws Exception {
+        ObjectNode nulls = each(setting -> NullNode.getInstance());
+        ObjectNode expected = SAMPLES.deepCopy();
+        expected.setAll(defaults.deepCopy().retain("max_storage_bytes", "max_wal_rate", "expires_at"));
+        apply(dev, nulls.deepCopy().without("allowed_addresses"), expected);
+        send(dev, "PATCH", "/plain", SAMPLES);
+        expected.putArray("allowed_addresses");
+        assertEquals(expected, send(dev, "PATCH", "/plain", nulls));
+        send(dev, "PATCH", "/plain", SAMPLES);
     }
 
     private static void apply(DevProcess dev, ObjectNode wanted, ObjectNode expected) throws Exception {
@@ -108,7 +121,7 @@ class DatabaseSettingsIT {
         assertTrue(again.contains("Nothing to change"), again);
     }
 
-    private static void setAndUnset(DevProcess dev, ObjectNode defaults) throws Exception {
+    private static void setAndReset(DevProcess dev, ObjectNode defaults) throws Exception {
         List<String> set = new ArrayList<>(List.of("db", "set", "demo/plain"));
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
@@ -121,7 +134,10 @@ class DatabaseSettingsIT {
         String summary = client(dev, "", set);
         DatabaseSetting.fieldsAnd().forEach(field -> assertTrue(summary.contains(field + " "), field + summary));
         assertStored(dev, "plain", SAMPLES);
-        client(dev, "", List.of("db", "set", "demo/plain", "--unset", String.join(",", DatabaseSetting.fieldsAnd())));
+        for (int value = set.size() - 1; set.get(value - 1).startsWith("--"); value -= 2) {
+            set.set(value, "default");
+        }
+        client(dev, "", set);
         assertStored(dev, "plain", defaults);
     }
 

@@ -132,14 +132,6 @@ public record ApiSettings(
         return setting == DatabaseSetting.IDLE_TIMEOUT ? IdleTimeout.format(idleTimeout) : setting.valueIn(defaults);
     }
 
-    /**
-     * Returns the value that {@code null} stands for in a request. It always removes a limit, because answers and
-     * released clients write {@code null} for "no limit".
-     */
-    String resetValue(DatabaseSetting setting) {
-        return setting.type() instanceof ByteLimit ? ByteLimit.NONE : initialValue(setting);
-    }
-
     boolean hasNodeSecret(HttpRequest request) {
         return nodeSecret.filter(secret -> secret.isIn(request)).isPresent();
     }

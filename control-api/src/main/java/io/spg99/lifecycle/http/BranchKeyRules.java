@@ -42,7 +42,7 @@ final class BranchKeyRules {
             boolean allowed = DatabaseSetting.named(field)
                     .map(setting -> setting.is(Trait.FOR_BRANCH_KEYS))
                     .orElse(FIELDS.contains(field));
-            // Null is also a use, because it resets a setting.
+            // Null is also a use, because it would clear the allowed addresses.
             if (!allowed && (body.has(field) || body.isNull(field))) {
                 throw refusal(request.key(), "use field \"" + field + "\"");
             }

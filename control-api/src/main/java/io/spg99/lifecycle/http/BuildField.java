@@ -40,7 +40,7 @@ final class BuildField {
         }
         // A move can be refused after some time, and the request would then have changed half of what it names.
         if (request.body().has(FromField.NAME)
-                || DatabaseSetting.fieldsAnd().stream().anyMatch(request.body().tree()::has)) {
+                || DatabaseSetting.fieldsAnd().stream().anyMatch(request.body()::has)) {
             throw ApiError.badField(NAME, "a move to another \"" + NAME + "\" must be the only change of its request");
         }
         KeyRights.require(request.key(), Permission.CAN_DELETE, "a move to another build empties unlogged tables");

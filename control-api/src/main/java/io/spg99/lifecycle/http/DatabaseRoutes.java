@@ -321,7 +321,7 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Found found, Map<String, ?> more) {
-        Optional<List<String>> wanted = AddressesField.read(request.body());
+        Optional<List<String>> wanted = fields.addresses(request);
         AtomicReference<List<String>> before = new AtomicReference<>(List.of());
         return update(
                         found.id(),

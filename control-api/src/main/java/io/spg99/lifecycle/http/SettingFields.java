@@ -42,7 +42,7 @@ record SettingFields(ApiServices services, ApiSettings platform) {
     }
 
     private CompletionStage<Initial> initial(ApiRequest request, Function<DatabaseSetting, String> unnamed) {
-        Map<DatabaseSetting, String> named = read(request.body(), platform::resetValue);
+        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
         named.forEach((setting, value) -> requireMayRaise(request.key(), setting, unnamed.apply(setting), value));
         Map<DatabaseSetting, String> all = new EnumMap<>(named);
         DatabaseSetting.ALL.forEach(setting -> all.computeIfAbsent(setting, unnamed));
@@ -55,7 +55,7 @@ record SettingFields(ApiServices services, ApiSettings platform) {
     }
 
     CompletionStage<Sizing.Result> forChange(ApiRequest request, DatabaseView view, List<String> addresses) {
-        Map<DatabaseSetting, String> named = read(request.body(), platform::resetValue);
+        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
         Tunables tunables = with(StoredSettings.tunables(view), named);
         Sizing.Result sized = new Sizing(view.size(), view.targetProfile(), tunables).after(named);
         named.forEach((setting, value) -> {
@@ -70,11 +70,21 @@ record SettingFields(ApiServices services, ApiSettings platform) {
         return requireFormats(named).thenApply(done -> sized);
     }
 
-    /** @param reset gives the value of a setting that is {@code null} in the body */
+    /** Returns empty if the request leaves the addresses as they are. */
+    Optional<List<String>> addresses(ApiRequest request) {
+        return Optional.ofNullable(read(request.body(), platform::initialValue).get(DatabaseSetting.ALLOWED_ADDRESSES))
+                .map(ValueType.Addresses::ranges);
+    }
+
+    /** @param reset gives the value of a setting that the body resets */
     static Map<DatabaseSetting, String> read(JsonBody body, Function<DatabaseSetting, String> reset) {
         Map<DatabaseSetting, String> named = new EnumMap<>(DatabaseSetting.class);
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (body.isNull(setting.field())) {
+                setting.type().nullValue().ifPresent(value -> named.put(setting, value));
+            } else if (body.shown(setting.field())
+                    .filter(DatabaseSetting::isReset)
+                    .isPresent()) {
                 named.put(setting, reset.apply(setting));
             } else {
                 read(body, setting.field(), setting.type()).ifPresent(value -> named.put(setting, value));

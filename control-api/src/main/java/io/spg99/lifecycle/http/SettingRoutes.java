@@ -27,7 +27,7 @@ record SettingRoutes(ApiSettings platform) {
         ValueType type = setting.type();
         List<String> choices = type instanceof ValueType.Choice choice ? choice.words() : List.of();
         Optional<String> reset =
-                Optional.of(platform.resetValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
+                Optional.of(platform.initialValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
         return Map.of("name", setting.field(), "form", type.placeholder(), "choices", choices, "default", reset);
     }
 }

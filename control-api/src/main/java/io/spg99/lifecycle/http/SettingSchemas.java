@@ -20,8 +20,7 @@ final class SettingSchemas {
             boolean request = !name.equals("Database");
             for (DatabaseSetting setting : DatabaseSetting.ALL) {
                 ObjectNode schema = schema(setting.type(), request);
-                boolean nullable =
-                        request || setting.type().json(setting.defaultValue()).isEmpty();
+                boolean nullable = setting.type().json(setting.defaultValue()).isEmpty();
                 String description = setting.description() + (request ? rules(setting) : "");
                 properties.set(setting.field(), (nullable ? orNull(schema) : schema).put("description", description));
             }
@@ -51,14 +50,6 @@ final class SettingSchemas {
     }
 
     private static ObjectNode orNull(ObjectNode schema) {
-        if (schema.has("$ref")) {
-            ObjectNode either = schema.objectNode();
-            either.putArray("oneOf").add(schema).addObject().put("type", "null");
-            return either;
-        }
-        if (schema.has("enum")) {
-            schema.withArrayProperty("enum").addNull();
-        }
         return schema.set("type", schema.arrayNode().add(schema.get("type")).add("null"));
     }
 
@@ -69,10 +60,9 @@ final class SettingSchemas {
             text.append(" It can be ").append(setting.type().rule()).append('.');
         }
         String value = setting.defaultValue();
-        text.append(
-                value.equals(DatabaseSetting.DERIVED)
-                        ? " null resets it."
-                        : " null resets it, by default to " + value + ".");
+        text.append(" The string \"default\" resets it")
+                .append(value.equals(DatabaseSetting.DERIVED) ? "." : ", normally to " + value + ".");
+        setting.type().nullValue().ifPresent(none -> text.append(" null means " + none + "."));
         setting.rules().forEach(rule -> text.append(sentence(rule)));
         return text.toString();
     }

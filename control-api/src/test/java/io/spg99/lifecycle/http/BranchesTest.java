@@ -362,7 +362,7 @@ class BranchesTest {
         expect(201, key.post(dbs, "{\"name\":\"own\",\"history_retention\":\"0\",\"expires_at\":\"24h\"}"));
         for (String method : List.of("PATCH", "PUT")) {
             assertRefused(403, "can_delete", key.send(method, dbs + "/app", "{\"history_retention\":\"6d\"}"));
-            assertRefused(403, "can_delete", key.send(method, dbs + "/app", "{\"history_retention\":null}"));
+            assertRefused(403, "can_delete", key.send(method, dbs + "/app", "{\"history_retention\":\"default\"}"));
             assertRefused(403, "can_delete", key.send(method, dbs + "/app", "{\"expires_at\":\"2099-01-01\"}"));
             assertRefused(403, "can_delete", key.send(method, dbs + "/own", "{\"expires_at\":\"1h\"}"));
         }

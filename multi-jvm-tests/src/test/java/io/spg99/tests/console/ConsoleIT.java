@@ -131,7 +131,7 @@ class ConsoleIT {
                 "536.870912 MB",
                 browser.run("return document.querySelector('[name=max_storage_bytes]').value")
                         .asText());
-        choose("max_profile", "");
+        choose("max_profile", "default");
         browser.click("button", "Save");
         browser.see(".happenings .change", "Maximum profile: L3");
         browser.see(".happenings .change", "Maximum profile: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");

@@ -23,7 +23,10 @@ final class SettingOptions {
     static Command addTo(Command command) {
         Command result = command;
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            result = result.option(name(setting) + " " + setting.type().placeholder(), setting.description());
+            String value = setting.type().placeholder();
+            // An option that lists its words accepts no others.
+            String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
+            result = result.option(name(setting) + " " + value + reset, setting.description());
         }
         return result;
     }

@@ -20,7 +20,7 @@ class BulkLoadIT {
     @Tag("share-2")
     void givenALoadThatOutrunsTheSafekeepers_whenItCommits_thenItsWalIsRemovedAndAllOfItIsThereAfterAWake()
             throws Exception {
-        Path directory = DevProcess.temporaryDirectory();
+        Path directory = DevProcess.directoryOnDisk();
         try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
             assertEquals(1, BulkLoad.number(dev, "SELECT 1"));
             BulkLoad load = new BulkLoad(dev);

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import io.spg99.testing.rules.Rounds;
 import java.time.Duration;
 
 /** Limits of waits in tests. */
@@ -13,6 +14,17 @@ public final class Limits {
     public static final Duration HANG = Duration.ofMinutes(2);
 
     public static final int HANG_SECONDS = Math.toIntExact(HANG.toSeconds());
+
+    /**
+     * Settings for nodes that run beside other tests, which delay their heartbeats. Only {@code -Plong} gives them the
+     * shipped failure detector. {@code ThreeMachinesIT} always tests that one.
+     */
+    public static final String FAILURE_DETECTOR = Rounds.all() ? "" : """
+            pekko.cluster.failure-detector {
+              heartbeat-interval = 1s
+              acceptable-heartbeat-pause = 4s
+            }
+            """;
 
     private Limits() {}
 }

@@ -42,12 +42,15 @@ class SafekeeperProcessesIT {
     private final List<Process> launched = new ArrayList<>();
     private Path directory;
     private Path data;
+    private String settings;
     private int clusterPort;
 
     @BeforeEach
     void makeDirectory() throws IOException {
         directory = DevProcess.temporaryDirectory();
         data = directory.resolve("data");
+        settings = Files.writeString(directory.resolve("settings.conf"), Limits.FAILURE_DETECTOR)
+                .toString();
         clusterPort = ReservedPorts.next();
     }
 
@@ -59,14 +62,20 @@ class SafekeeperProcessesIT {
     }
 
     private Process launchDev() throws IOException {
-        Process dev =
-                DevProcess.launch(data, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
+        Process dev = DevProcess.launch(
+                data, "--config", settings, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
         launched.add(dev);
         return dev;
     }
 
     private void start(String id) throws IOException {
-        safekeepers.put(id, SafekeeperProcess.start(data, id, clusterPort));
+        safekeepers.put(
+                id,
+                SafekeeperProcess.start(
+                        data,
+                        id,
+                        clusterPort,
+                        new SafekeeperProcess.Special(List.of(), Map.of(), List.of(), List.of("--config", settings))));
     }
 
     private SafekeeperProcess safekeeper(String id) {

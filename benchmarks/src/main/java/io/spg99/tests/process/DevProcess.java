@@ -195,7 +195,15 @@ public final class DevProcess implements AutoCloseable {
 
     /** A directory under the system's temporary one that PostgreSQL's user can reach. */
     public static Path temporaryDirectory() throws IOException {
-        Path directory = Files.createTempDirectory("spg99-");
+        return reachable(Files.createTempDirectory("spg99-"));
+    }
+
+    /** The same for a test that needs syncs to take time. The system's temporary directory may be in memory. */
+    public static Path directoryOnDisk() throws IOException {
+        return reachable(Files.createTempDirectory(Path.of("/var/tmp"), "spg99-"));
+    }
+
+    private static Path reachable(Path directory) throws IOException {
         // Otherwise root's platform would put PostgreSQL's files elsewhere, where no test removes them.
         return Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
     }

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.SafekeeperGroup;
-import io.spg99.testing.rules.Rounds;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
@@ -40,17 +39,6 @@ final class Platform implements AutoCloseable {
     static final List<String> SAFEKEEPERS = List.of("sk1", "sk2", "sk3");
     static final List<String> SECOND_GROUP = List.of("g2-sk1", "g2-sk2", "g2-sk3");
 
-    /**
-     * Other tests share the processors and delay heartbeats, so only {@code -Plong} has the shipped failure detector.
-     * {@code ThreeMachinesIT} always tests that one.
-     */
-    static final String FAILURE_DETECTOR = Rounds.all() ? "" : """
-            pekko.cluster.failure-detector {
-              heartbeat-interval = 1s
-              acceptable-heartbeat-pause = 4s
-            }
-            """;
-
     private final Path directory;
     private final Path data;
     private final int clusterPort;
@@ -76,7 +64,7 @@ final class Platform implements AutoCloseable {
 
     /** Starts everything, and returns when all of it is there. */
     static Platform start() throws Exception {
-        return startWith(FAILURE_DETECTOR);
+        return startWith(Limits.FAILURE_DETECTOR);
     }
 
     /** @param settings the settings file of every process */

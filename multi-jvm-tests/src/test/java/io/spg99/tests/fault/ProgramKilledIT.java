@@ -101,7 +101,7 @@ class ProgramKilledIT {
 
     @BeforeEach
     void start() throws IOException {
-        directory = DevProcess.temporaryDirectory();
+        directory = DevProcess.directoryOnDisk();
         data = directory.resolve("data");
         dev = DevProcess.start(data);
     }

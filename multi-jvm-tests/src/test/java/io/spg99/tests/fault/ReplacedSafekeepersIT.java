@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.ReservedPorts;
@@ -44,7 +45,7 @@ class ReplacedSafekeepersIT {
         data = directory.resolve("data");
         elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.createSymbolicLink(elsewhere.resolve("pki"), data.resolve("pki"));
-        settings = Files.writeString(directory.resolve("settings.conf"), Platform.FAILURE_DETECTOR)
+        settings = Files.writeString(directory.resolve("settings.conf"), Limits.FAILURE_DETECTOR)
                 .toString();
         clusterPort = ReservedPorts.next();
     }

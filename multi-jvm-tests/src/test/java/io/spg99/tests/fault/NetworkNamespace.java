@@ -95,12 +95,15 @@ final class NetworkNamespace implements AutoCloseable {
         ip("route", "add", "blackhole", thereAddress + "/32");
     }
 
-    /** 2 kB a second go into it: a few packets wait their turn, the rest is lost. */
+    /** 2 kB a second pass in each direction. A few packets wait, and the rest are lost. */
     void squeeze() throws IOException {
-        run("tc", "qdisc", "add", "dev", name, "root", "tbf", "rate", "16kbit", "burst", "1600", "limit", "3200");
+        String limit = " root tbf rate 16kbit burst 1600 limit 3200";
+        run(("tc qdisc add dev " + name + limit).split(" ", -1));
+        run(("tc -n " + name + " qdisc add dev eth0" + limit).split(" ", -1));
     }
 
     void heal() throws IOException {
+        Program.succeeds("tc", "-n", name, "qdisc", "delete", "dev", "eth0", "root");
         Program.succeeds("tc", "qdisc", "delete", "dev", name, "root");
         Program.succeeds("ip", "route", "delete", "blackhole", thereAddress + "/32");
         Program.succeeds("ip", "-n", name, "route", "delete", "blackhole", hereAddress + "/32");

@@ -255,7 +255,7 @@ class SlowSafekeeperIT {
                 // A squeezed cable can keep up with small commits, but it needs minutes for these rows.
                 database.execute("INSERT INTO committed SELECT generate_series(1, 5000)");
                 long behind = behind(id);
-                assertTrue(behind > 0, id + " counts as far as it got: behind=" + behind);
+                assertTrue(behind > 0, id + " counts as far as it got: cut=" + cut + " behind=" + behind);
                 cable.heal();
                 database.awaitAllFollow();
             }

@@ -114,7 +114,7 @@ final class ApplyCommand {
     }
 
     /** An operator can change some defaults. An older server does not list them, so the declared ones are used. */
-    private static Map<String, Json> defaults(Api api) {
+    static Map<String, Json> defaults(Api api) {
         Map<String, Json> listed = byName(
                 api.find("/v2/database-settings").orElse(Json.NULL).get("items").items());
         Map<String, Json> defaults = new LinkedHashMap<>();

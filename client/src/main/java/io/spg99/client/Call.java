@@ -64,7 +64,10 @@ final class Call {
         String value = inWord
                 ? word.substring(attached ? 2 : equals + 1)
                 : next.orElseThrow(() -> Failure.wrongCall(option.name() + " needs a value: " + option.value()));
-        if (!option.choices().isEmpty() && !option.choices().contains(value)) {
+        // The type of a setting knows further spellings, such as true for on.
+        if (!option.choices().isEmpty()
+                && !option.choices().contains(value)
+                && !SettingOptions.names().contains(option.name())) {
             throw Failure.wrongCall(
                     "%s %s: must be one of %s".formatted(option.name(), value, String.join(", ", option.choices())));
         }

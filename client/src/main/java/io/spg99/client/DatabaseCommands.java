@@ -54,7 +54,7 @@ final class DatabaseCommands {
                 SettingOptions.addTo(Watch.optional(Command.of(
                                 "db set",
                                 "TENANT/DB",
-                                "Change the settings of a database. Clients stay connected.",
+                                "Change settings; the value 'default' resets one. Clients stay connected.",
                                 DatabaseCommands::set)))
                         .option(
                                 "--postgres-build NAME",

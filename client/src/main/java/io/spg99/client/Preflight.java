@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import io.spg99.client.Change.Kind;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule.Trait;
 import java.util.List;
 
 /**
@@ -32,14 +33,34 @@ final class Preflight {
         }
         require(api, key, change, change.kind().permission);
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            String field = setting.field();
-            if (change.kind() == Kind.CHANGE_DATABASE
-                    && setting.isGuarded()
-                    && change.body().has(field)) {
-                String before = api.get(change.path()).get(field).text();
-                SettingValues.guard(field, before, change.body().get(field).text())
-                        .ifPresent(guard -> require(api, key, change, guard.permission()));
+            if (change.body().has(setting.field())) {
+                checkSetting(api, key, change, setting);
             }
+        }
+    }
+
+    private static void checkSetting(Api api, Json key, Change change, DatabaseSetting setting) {
+        String field = setting.field();
+        if (key.get("scope").text().equals("branches") && !setting.is(Trait.FOR_BRANCH_KEYS)) {
+            throw api.forbidden("a branch key cannot set " + field).about(change.title());
+        }
+        boolean exists = change.kind() == Kind.CHANGE_DATABASE;
+        boolean onlyLowers =
+                setting.is(Trait.TENANTS_ONLY_LOWER) && !key.get("tenant").isNull();
+        if (!onlyLowers && !(exists && setting.isGuarded())) {
+            return;
+        }
+        String before = (exists
+                        ? api.get(change.path()).get(field)
+                        : ApplyCommand.defaults(api).getOrDefault(field, Json.NULL))
+                .text();
+        String after = change.body().get(field).text();
+        if (onlyLowers && setting.type().isLower(before, after)) {
+            throw api.forbidden("this API key can only lower %s: ask the operator to raise it".formatted(field))
+                    .about(change.title());
+        }
+        if (exists) {
+            SettingValues.guard(field, before, after).ifPresent(guard -> require(api, key, change, guard.permission()));
         }
     }
 

@@ -24,7 +24,7 @@ final class SettingOptions {
         Command result = command;
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             String value = setting.type().placeholder();
-            // An option that lists its words accepts no others.
+            // Help and completion offer the words of such an option.
             String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
             result = result.option(name(setting) + " " + value + reset, setting.description());
         }

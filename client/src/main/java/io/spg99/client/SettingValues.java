@@ -48,6 +48,12 @@ final class SettingValues {
                 : orDefault(setting, text);
     }
 
+    /** Describes a change, with exact values if the rounded ones look the same. */
+    static String change(String field, String before, String after) {
+        boolean alike = shown(field, before).equals(shown(field, after));
+        return field + " " + (alike ? before + " -> " + after : shown(field, before) + " -> " + shown(field, after));
+    }
+
     /** Returns the guard that applies to a change from one {@link Json#text} to another. */
     static Optional<Rule.Guard> guard(String field, String before, String after) {
         return DatabaseSetting.named(field)

@@ -97,8 +97,7 @@ final class SettingsChange {
             if (before.equals(value)) {
                 return;
             }
-            String difference = "%s %s -> %s"
-                    .formatted(field, SettingValues.shown(field, before), SettingValues.shown(field, value));
+            String difference = SettingValues.change(field, before, value);
             Optional<Rule.Guard> guard = SettingValues.guard(field, before, value);
             if (guard.isPresent()) {
                 named.add(difference + " (" + guard.get().effect() + ")");

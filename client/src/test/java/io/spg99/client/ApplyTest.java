@@ -287,6 +287,7 @@ class ApplyTest {
                 .with("history_retention", "7d")
                 .with("max_profile_chosen", true);
 
+        assertEquals("max_storage_bytes 1000000000 -> 1004000000", shopChanges("max_storage_bytes: 1004MB"));
         assertEquals("max_storage_bytes 1.0 GB -> none", shopChanges("max_storage_bytes: null"));
         assertEquals("history_retention 7d -> 1d (deletes older history)", shopChanges("history_retention: default"));
         assertEquals(

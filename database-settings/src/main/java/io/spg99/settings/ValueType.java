@@ -189,7 +189,7 @@ public interface ValueType {
 
         @Override
         public String rule() {
-            return "never, or a time in the future such as 2099-12-31T09:00:00Z";
+            return "never, or a future date with time and zone, such as 2099-12-31T09:00:00Z";
         }
 
         @Override

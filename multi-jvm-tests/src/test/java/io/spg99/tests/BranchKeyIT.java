@@ -39,6 +39,7 @@ class BranchKeyIT {
             "listTenants",
             "getKey",
             "listDatabases",
+            "listDatabaseSettings",
             "createDatabase",
             "ensureDatabase",
             "getDatabase",

@@ -70,6 +70,7 @@ class DatabaseSettingsIT {
                 assertNullOnlyRemoves(dev, defaults);
                 apply(dev, RESETS, defaults);
                 setAndReset(dev, defaults);
+                assertApplyChecksTheKeyFirst(dev);
 
                 inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()));
                 assertEquals(
@@ -121,15 +122,40 @@ class DatabaseSettingsIT {
         assertTrue(again.contains("Nothing to change"), again);
     }
 
+    private static void assertApplyChecksTheKeyFirst(DevProcess dev) throws Exception {
+        String tenantKey = key(dev, "'scope':'tenant','permissions':['can_scale']");
+        assertDryRun(dev, tenantKey, "full: {max_storage_bytes: 1GB}", 0, "10.0 GB -> 1.0 GB");
+        assertDryRun(dev, tenantKey, "full: {max_storage_bytes: default}", 4, "can only lower");
+
+        String branchKey = key(dev, "'database':'plain'");
+        String branch = "{\"from\":{\"database\":\"plain\"},\"idle_timeout\":\"1h\"}";
+        assertEquals(
+                201,
+                new ApiClient(dev.get("api_url"), branchKey)
+                        .call("PUT", DBS + "/own", branch)
+                        .status());
+        assertDryRun(dev, branchKey, "own: {idle_timeout: default}", 0, "1h -> 7m");
+        assertDryRun(dev, branchKey, "own: {replicas: 1}", 4, "cannot set replicas");
+    }
+
+    private static String key(DevProcess dev, String fields) {
+        String body = ("{'name':'limited','tenant':'demo'," + fields + "}").replace('\'', '"');
+        return dev.api().post("/v2/keys", body).body().required("secret").asText();
+    }
+
+    private static void assertDryRun(DevProcess dev, String key, String database, int code, String words)
+            throws Exception {
+        Exit exit = client(
+                dev, key, "tenants: {demo: {databases: {" + database + "}}}", List.of("apply", "-f", "-", "--dry-run"));
+        assertEquals(code, exit.code(), exit.output());
+        assertTrue(exit.output().contains(words), exit.output());
+    }
+
     private static void setAndReset(DevProcess dev, ObjectNode defaults) throws Exception {
         List<String> set = new ArrayList<>(List.of("db", "set", "demo/plain"));
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
-            Object value = sample(setting);
-            set.add(
-                    value instanceof Boolean on
-                            ? (on ? "on" : "off")
-                            : value.toString().replaceAll("[\\[\\]]", ""));
+            set.add(sample(setting).toString().replaceAll("[\\[\\]]", ""));
         }
         String summary = client(dev, "", set);
         DatabaseSetting.fieldsAnd().forEach(field -> assertTrue(summary.contains(field + " "), field + summary));
@@ -162,17 +188,21 @@ class DatabaseSettingsIT {
     }
 
     private static String client(DevProcess dev, String input, List<String> words) throws Exception {
+        Exit exit = client(dev, dev.get("api_key"), input, words);
+        assertEquals(0, exit.code(), exit.output());
+        return exit.output();
+    }
+
+    private static Exit client(DevProcess dev, String key, String input, List<String> words) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("../spg99").redirectErrorStream(true);
         builder.command().addAll(words);
         builder.environment().remove("SPG99_PROFILE");
-        builder.environment().putAll(Map.of("SPG99_URL", dev.get("api_url"), "SPG99_TOKEN", dev.get("api_key")));
+        builder.environment().putAll(Map.of("SPG99_URL", dev.get("api_url"), "SPG99_TOKEN", key));
         Process process = builder.start();
         try (OutputStream in = process.getOutputStream()) {
             in.write(input.getBytes(StandardCharsets.UTF_8));
         }
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), output);
-        return output;
+        return Exit.of(process);
     }
 
     private static ObjectNode settings(JsonNode database) {

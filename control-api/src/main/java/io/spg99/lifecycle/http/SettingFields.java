@@ -96,8 +96,7 @@ record SettingFields(ApiServices services, ApiSettings platform) {
     private static Optional<String> read(JsonBody body, String field, ValueType type) {
         return switch (type) {
             case ValueType.Flag flag -> body.bool(field).map(String::valueOf);
-            case ValueType.Choice choice ->
-                body.word(field, text -> type.parse(text).filter(text::equals), choice.words());
+            case ValueType.Choice choice -> body.word(field, type::parse, choice.words());
             case ValueType.Addresses addresses -> AddressesField.read(body).map(ValueType.Addresses::format);
             case ValueType.Expiry expiry ->
                 body.shown(field)

@@ -15,7 +15,8 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 record SettingRoutes(ApiSettings platform) {
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/database-settings", this::list));
+        return List.of(
+                Route.of(HttpMethods.GET, "/v2/database-settings", this::list).forBranchKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {

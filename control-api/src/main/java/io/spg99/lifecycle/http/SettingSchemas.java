@@ -73,7 +73,7 @@ final class SettingSchemas {
             case Rule.Trait.FOR_BRANCH_KEYS -> " A branch key may set it.";
             case Rule.Trait.TENANTS_ONLY_LOWER -> " A key of one tenant can only lower it.";
             case Rule.Guard guard -> " A change that %s needs %s.".formatted(guard.effect(), guard.permission());
-            case Rule.OldestFormat format -> " All nodes must know format %d.".formatted(format.number());
+            case Rule.OldestFormat format -> " It is refused while a node is too old for it.";
         };
     }
 }

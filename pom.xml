@@ -58,6 +58,9 @@
     <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
     <spg99.train>false</spg99.train>
+    <!-- The integration classes that run at a time. With one, the quick tier starts only one platform, and no class
+         disturbs the time limits of -Plong. -->
+    <test.workers>1</test.workers>
     <!-- HangDetector ends the build when a test has run for this long. -->
     <spg99.hang.seconds>480</spg99.hang.seconds>
     <!-- This ends a JVM that hangs outside all tests. -->
@@ -796,6 +799,7 @@
       <properties>
         <test.excluded.tags>long &amp; !share-${spg99.share}</test.excluded.tags>
         <spg99.train>true</spg99.train>
+        <test.workers>3</test.workers>
       </properties>
     </profile>
     <profile>

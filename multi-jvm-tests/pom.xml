@@ -78,12 +78,12 @@
         <configuration>
           <argLine>${test.jvm.args} "-Djava.io.tmpdir=${spg99.test.data}"</argLine>
           <systemPropertyVariables>
-            <!-- Three classes run at a time, and the methods of a class one after the other. @Isolated classes run last, alone. -->
+            <!-- Several classes run at a time, and the methods of a class one after the other. @Isolated classes run last, alone. -->
             <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
             <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
             <junit.jupiter.execution.parallel.config.strategy>fixed</junit.jupiter.execution.parallel.config.strategy>
-            <junit.jupiter.execution.parallel.config.fixed.parallelism>3</junit.jupiter.execution.parallel.config.fixed.parallelism>
-            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>3</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>${test.workers}</junit.jupiter.execution.parallel.config.fixed.parallelism>
+            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>${test.workers}</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
             <spg99.tools>${spg99.tools}</spg99.tools>
             <spg99.train>${spg99.train}</spg99.train>
             <spg99.packages>${maven.multiModuleProjectDirectory}/distribution/target/packages</spg99.packages>

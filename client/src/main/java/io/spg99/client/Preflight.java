@@ -41,12 +41,13 @@ final class Preflight {
 
     private static void checkSetting(Api api, Json key, Change change, DatabaseSetting setting) {
         String field = setting.field();
-        if (key.get("scope").text().equals("branches") && !setting.is(Trait.FOR_BRANCH_KEYS)) {
+        String scope = key.get("scope").text();
+        if (scope.equals("branches") && !setting.is(Trait.FOR_BRANCH_KEYS)) {
             throw api.forbidden("a branch key cannot set " + field).about(change.title());
         }
         boolean exists = change.kind() == Kind.CHANGE_DATABASE;
         boolean onlyLowers =
-                setting.is(Trait.TENANTS_ONLY_LOWER) && !key.get("tenant").isNull();
+                setting.is(Trait.TENANTS_ONLY_LOWER) && (scope.equals("tenant") || scope.equals("branches"));
         if (!onlyLowers && !(exists && setting.isGuarded())) {
             return;
         }

@@ -53,9 +53,9 @@ class SizingTest {
                     L3 L3 on L3 L5    | {"size": "L1"}                           | L1 on L1 L5
                     L1 L4 on L1 L5    | {"min_profile": "L2"}                    | - on L2! L5
                     L1 L4 on L1 L5    | {"autoscale": false}                     | L4 off L4 L4
-                    L3 L3 on L2! L4!  | {"size": null}                           | L2 on L2! L4!
-                    L3 L3 on L2! L4!  | {"min_profile": null}                    | - on L3 L4!
-                    L3 L3 on L2! L4!  | {"max_profile": null}                    | - on L2! L5
+                    L3 L3 on L2! L4!  | {"size": "default"}                      | L2 on L2! L4!
+                    L3 L3 on L2! L4!  | {"min_profile": "default"}               | - on L3 L4!
+                    L3 L3 on L2! L4!  | {"max_profile": "default"}               | - on L2! L5
                     """)
     void chosenLimitsStayAndTheOthersFollowTheSize(String database, String request, String expected) {
         Sizing.Result result = after(database, request);

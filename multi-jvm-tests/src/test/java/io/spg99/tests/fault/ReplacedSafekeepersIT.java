@@ -7,6 +7,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
@@ -54,6 +55,11 @@ class ReplacedSafekeepersIT {
     void endEverything() throws IOException {
         programs.forEach(program -> program.destroyForcibly().onExit().join());
         started.forEach(SafekeeperProcess::close);
+        NodeLogs.keep(directory, "dev", data);
+        for (String id : ALL) {
+            NodeLogs.keep(directory, id, SafekeeperProcess.directory(data, id));
+            NodeLogs.keep(directory, "new-" + id, SafekeeperProcess.directory(elsewhere, id));
+        }
         FileTree.delete(directory);
     }
 

@@ -45,7 +45,9 @@
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <!-- 2.2.0 depends on a release candidate of Reactor. -->
     <mcp.version>2.0.1</mcp.version>
-    <postgres-binaries.version>17.12.0</postgres-binaries.version>
+    <!-- 17.12 gives each column the option pg_attver, and conda-forge's pg_dump 17.10 dumps it. An export then fails to
+         load into an older server, and a schema diff shows the option (ExportIT, SchemaDiffIT, ClientProgramsIT). -->
+    <postgres-binaries.version>17.11.0</postgres-binaries.version>
     <spotless.version>3.11.0</spotless.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
-import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.NodeLogs;
@@ -22,9 +21,11 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Safekeepers are lost for good, one after the other, and empty ones at other addresses replace them. */
 @Slow
+@Isolated
 class ReplacedSafekeepersIT {
 
     private static final List<String> ALL = List.of("sk1", "sk2", "sk3");
@@ -36,7 +37,6 @@ class ReplacedSafekeepersIT {
     private Path directory;
     private Path data;
     private Path elsewhere;
-    private String settings;
     private int clusterPort;
     private final List<Process> programs = new ArrayList<>();
 
@@ -46,8 +46,6 @@ class ReplacedSafekeepersIT {
         data = directory.resolve("data");
         elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.createSymbolicLink(elsewhere.resolve("pki"), data.resolve("pki"));
-        settings = Files.writeString(directory.resolve("settings.conf"), Limits.FAILURE_DETECTOR)
-                .toString();
         clusterPort = ReservedPorts.next();
     }
 
@@ -68,15 +66,14 @@ class ReplacedSafekeepersIT {
                 root,
                 id,
                 clusterPort,
-                new SafekeeperProcess.Special(
-                        List.of(), Map.of(), List.of(), List.of("--host", host, "--config", settings)));
+                new SafekeeperProcess.Special(List.of(), Map.of(), List.of(), List.of("--host", host)));
         started.add(safekeeper);
         return safekeeper;
     }
 
     private DevProcess startEverything() throws IOException {
-        Process program = DevProcess.launch(
-                data, "--config", settings, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
+        Process program =
+                DevProcess.launch(data, "--safekeepers", "external", "--cluster-port", String.valueOf(clusterPort));
         programs.add(program);
         Awaitility.await("certificate authority")
                 .atMost(PATIENCE)

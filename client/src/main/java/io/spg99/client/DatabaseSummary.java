@@ -27,6 +27,7 @@ final class DatabaseSummary {
             "max_profile",
             "idle_timeout",
             "pool_mode",
+            "role_pool_mode",
             "allowed_addresses",
             "logical_replication",
             "replicas",

@@ -231,7 +231,8 @@ record DesiredState(List<Tenant> tenants) {
                 ? ValueType.Addresses.format(
                         list.getValue().stream().map(DesiredState::text).toList())
                 : text(node);
-        String complaint = "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting), text);
+        String complaint =
+                "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting, text), text);
         return SettingValues.parse(setting, text).orElseThrow(() -> wrong(line(node), complaint));
     }
 

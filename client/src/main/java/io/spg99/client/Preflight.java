@@ -46,6 +46,10 @@ final class Preflight {
             throw api.forbidden("a branch key cannot set " + field).about(change.title());
         }
         boolean exists = change.kind() == Kind.CHANGE_DATABASE;
+        if (!exists) {
+            setting.guardAtCreation(change.body().get(field).text())
+                    .ifPresent(guard -> require(api, key, change, guard.permission()));
+        }
         boolean onlyLowers =
                 setting.is(Trait.TENANTS_ONLY_LOWER) && (scope.equals("tenant") || scope.equals("branches"));
         if (!onlyLowers && !(exists && setting.isGuarded())) {

@@ -46,6 +46,6 @@ final class SettingOptions {
         }
         return SettingValues.parse(setting, text)
                 .orElseThrow(() -> Failure.wrongCall(
-                        "%s %s: must be %s".formatted(name(setting), text, SettingValues.rule(setting))));
+                        "%s %s: must be %s".formatted(name(setting), text, SettingValues.rule(setting, text))));
     }
 }

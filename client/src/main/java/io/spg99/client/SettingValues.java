@@ -24,10 +24,10 @@ final class SettingValues {
                 : setting.type().parse(text.strip()).map(value -> json(setting, value));
     }
 
-    static String rule(DatabaseSetting setting) {
+    static String rule(DatabaseSetting setting, String text) {
         return setting.type().equals(ValueType.Choice.PROFILE)
                 ? Size.choices()
-                : setting.type().rule();
+                : setting.type().rule(text.strip());
     }
 
     /** @param value a canonical text */
@@ -58,6 +58,12 @@ final class SettingValues {
     static Optional<Rule.Guard> guard(String field, String before, String after) {
         return DatabaseSetting.named(field)
                 .flatMap(setting -> setting.guard(orDefault(setting, before), orDefault(setting, after)));
+    }
+
+    /** Returns why a database cannot change from one {@link Json#text} to another, or empty if it can. */
+    static Optional<String> obstacle(String field, String before, String after) {
+        return DatabaseSetting.named(field)
+                .flatMap(setting -> setting.obstacle(orDefault(setting, before), orDefault(setting, after)));
     }
 
     /** The text is empty for null, for an empty list, and for a setting that an older server lacks. */

@@ -97,6 +97,9 @@ final class SettingsChange {
             if (before.equals(value)) {
                 return;
             }
+            SettingValues.obstacle(field, before, value).ifPresent(obstacle -> {
+                throw Failure.failed(obstacle);
+            });
             String difference = SettingValues.change(field, before, value);
             Optional<Rule.Guard> guard = SettingValues.guard(field, before, value);
             if (guard.isPresent()) {

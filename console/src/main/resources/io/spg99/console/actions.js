@@ -1,10 +1,9 @@
 // What can be done to a database, wherever it is shown.
 
-import { html, nothing } from 'lit-html';
-import { addressOf, get, pathOf, post, put, remove } from './api.js';
-import { PROFILES, profileText } from './profiles.js';
-import { holder, may } from './rights.js';
-import { ask, askByName, attempt, say } from './ui.js';
+import { get, pathOf, post, remove } from './api.js';
+import { profileText } from './profiles.js';
+import { may } from './rights.js';
+import { askByName, attempt, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -80,33 +79,6 @@ export function branch(database) {
   return attempt(async () => (await import('./branching.js')).askToBranch(database));
 }
 
-/** Asks for a new database, of an old or a new tenant, and goes to it. */
-export async function askToCreate() {
-  /** @type {{items: {name: string}[]}} */
-  const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
-  const one = tenants.items.length === 1 ? tenants.items[0].name : '';
-  ask({
-    title: t('create_database'),
-    action: t('create'),
-    view: () => html`<label
-        >${t('tenant')}<input name="tenant" list="tenants" value=${one} required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!one} />
-        <small>${may('can_create_tenant') ? t('new_tenant_hint') : nothing}</small></label
-      >
-      <datalist id="tenants">${tenants.items.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
-      <label
-        >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
-        <small>${t('name_rule')}</small></label
-      >
-      <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>`,
-    work: async (form) => {
-      const tenant = String(form.get('tenant'));
-      const name = String(form.get('name'));
-      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant)) {
-        await put(`/v2/tenants/${encodeURIComponent(tenant)}`);
-      }
-      await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size') });
-      say(t('created_database', { name }));
-      location.hash = addressOf({ tenant, name });
-    },
-  });
+export function create() {
+  return attempt(async () => (await import('./creating.js')).askToCreate());
 }

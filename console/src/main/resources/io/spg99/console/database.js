@@ -439,7 +439,7 @@ export class DatabasePage {
     return html`<section class="card">
       <h2>${t('settings')}</h2>
       <form class="settings" @input=${onInput} @submit=${(/** @type {SubmitEvent} */ event) => this.save(event)}>
-        ${declared?.filter(({ name }) => !ELSEWHERE.includes(name)).map((setting) => this.fieldView(database, setting, fixed))}
+        ${declared?.filter(({ name }) => !ELSEWHERE.includes(name)).map((setting) => this.fieldView(database, setting, fixed || setting.fixed))}
         ${fixed ? nothing : html`<footer><button class="primary" ?disabled=${!this.edited}>${t('save')}</button></footer>`}
       </form>
     </section>`;

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { askToCreate, askToDelete, branch, canStop, canWake, scale, stop, wake } from './actions.js';
+import { askToDelete, branch, canStop, canWake, create, scale, stop, wake } from './actions.js';
 import { addressOf, get } from './api.js';
 import { isLost } from './contact.js';
 import { ago, count, moment, size } from './format.js';
@@ -161,7 +161,7 @@ export class DatabasesPage {
   view() {
     return html`<header class="title">
         <h1>${t('databases')}</h1>
-        ${may('can_create_db') ? html`<button class="primary" @click=${askToCreate}>${t('create_database')}</button>` : nothing}
+        ${may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing}
       </header>
       ${this.problem && !this.found ? failedView(this.problem, () => this.load()) : this.found ? this.listView(this.found) : loadingView()}`;
   }
@@ -173,7 +173,7 @@ export class DatabasesPage {
       return html`${emptyView(
         t('no_databases'),
         t('no_databases_hint'),
-        may('can_create_db') ? html`<button class="primary" @click=${askToCreate}>${t('create_database')}</button>` : nothing,
+        may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing,
       )}${this.exampleTenant ? this.movingIn?.invitationView(this.exampleTenant) : nothing}`;
     }
     const rows = this.sort === COLUMNS[0].sort ? nested(found.items) : found.items.map((database) => ({ database, depth: 0 }));

@@ -1,6 +1,6 @@
 // Shapes of what the API answers, for the type checker and for readers: GET /v2/openapi.json has the whole of them.
 
-/** @typedef {{name: string, form: string, choices: string[], default: string | null}} Setting */
+/** @typedef {{name: string, form: string, choices: string[], default: string | null, fixed: boolean}} Setting */
 
 /**
  * @typedef {object} Database

@@ -1,9 +1,23 @@
-// The texts of the pages Tenants and API keys. They are fetched with those pages, and added to the others.
+// The texts of the pages Tenants and API keys, and of the dialog for a new database. They are fetched with those, and added to the others.
 
 import { WORDS } from './words.js';
 
 const ACCESS_WORDS = {
   en: {
+    new_locale_hint: 'A locale such as en-US sorts text as a dictionary does. C.UTF-8 sorts by code point. You cannot change this later.',
+    new_tenant_hint: 'Enter an existing tenant or a new name. All databases of a tenant share its user and password.',
+    user: 'User',
+    credentials: 'Credentials',
+    scope: 'Scope',
+    permissions: 'Permissions',
+    sc_global: 'Everything, including the Gateway’s admin console',
+    sc_account: 'All tenants',
+    sc_tenant: 'One tenant',
+    can_create_tenant: 'Create tenants',
+    can_create_db: 'Create databases, see passwords, run SQL',
+    can_scale: 'Wake, stop, change settings',
+    can_delete: 'Delete',
+    everything: 'Everything',
     sc_branches: 'Branches of one database (for CI)',
     key_parent: 'Database',
     key_parent_hint: 'The key creates, resets and deletes its own branches of this database. It cannot open the database itself, or the Console.',
@@ -30,6 +44,20 @@ const ACCESS_WORDS = {
     revoked: '{name} is revoked.',
   },
   ru: {
+    new_locale_hint: 'Локаль вроде ru-RU сортирует текст по алфавиту, а C.UTF-8 — по кодам символов. Позже это изменить нельзя.',
+    new_tenant_hint: 'Укажите существующего арендатора или новое имя. У всех баз арендатора общие пользователь и пароль.',
+    user: 'Пользователь',
+    credentials: 'Доступ',
+    scope: 'Область доступа',
+    permissions: 'Права',
+    sc_global: 'Всё, включая консоль администратора шлюза',
+    sc_account: 'Все арендаторы',
+    sc_tenant: 'Один арендатор',
+    can_create_tenant: 'Создавать арендаторов',
+    can_create_db: 'Создавать базы, видеть пароли, выполнять SQL',
+    can_scale: 'Будить, останавливать, настраивать',
+    can_delete: 'Удалять',
+    everything: 'Всё',
     sc_branches: 'Ветки одной базы (для CI)',
     key_parent: 'База данных',
     key_parent_hint: 'Ключ создаёт, сбрасывает и удаляет свои ветки этой базы. Сама база и консоль ему недоступны.',

@@ -1,6 +1,8 @@
 package io.spg99.settings;
 
+import static io.spg99.settings.Rule.Trait.FIXED;
 import static io.spg99.settings.Rule.Trait.FOR_BRANCH_KEYS;
+import static io.spg99.settings.Rule.Trait.GUARDED_WHEN_ON;
 import static io.spg99.settings.Rule.Trait.INHERITED;
 import static io.spg99.settings.Rule.Trait.TENANTS_ONLY_LOWER;
 import static io.spg99.settings.ValueType.Choice.PROFILE;
@@ -43,6 +45,13 @@ public enum DatabaseSetting {
             "How long a client keeps a server connection, from its next login.",
             INHERITED,
             FOR_BRANCH_KEYS),
+    ROLE_POOL_MODE(
+            new ValueType.Choice(List.of("transaction", "session")),
+            "session",
+            "The pool mode of roles other than the owner, from their next login.",
+            INHERITED,
+            FOR_BRANCH_KEYS,
+            new OldestFormat(7)),
     ALLOWED_ADDRESSES(
             new ValueType.Addresses(), "any", "The client addresses or CIDR ranges, with commas; or any.", INHERITED),
     LOGICAL_REPLICATION(
@@ -79,7 +88,22 @@ public enum DatabaseSetting {
             "never",
             "When it is deleted: a time, a duration such as 2d, or never.",
             FOR_BRANCH_KEYS,
-            new Guard("can_delete", "deletes the database at that time"));
+            new Guard("can_delete", "deletes the database at that time")),
+    SQL_MANAGED(
+            new ValueType.Flag(),
+            "false",
+            "Whether SQL in the tenant's other databases may drop or rename it.",
+            GUARDED_WHEN_ON,
+            new Guard("can_delete", "lets SQL drop the database"),
+            new OldestFormat(7)),
+    LOCALE(
+            new SortOrder(),
+            SortOrder.CODE_POINTS,
+            "The sort order of text, fixed at creation: C.UTF-8, en-US, de.",
+            INHERITED,
+            FIXED,
+            FOR_BRANCH_KEYS,
+            new OldestFormat(7));
 
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";
@@ -162,7 +186,21 @@ public enum DatabaseSetting {
 
     /** Returns the guard that applies to this change of an existing database. */
     public Optional<Guard> guard(String before, String after) {
-        return rule(Guard.class).filter(guard -> type.isLower(after, before));
+        return rule(Guard.class)
+                .filter(guard -> is(GUARDED_WHEN_ON) ? type.isLower(before, after) : type.isLower(after, before));
+    }
+
+    /** Returns the guard that applies to creating a database with this value. */
+    public Optional<Guard> guardAtCreation(String value) {
+        return is(GUARDED_WHEN_ON) ? guard(defaultValue, value) : Optional.empty();
+    }
+
+    /** Returns why an existing database cannot get the value {@code after}, or empty if it can. */
+    public Optional<String> obstacle(String before, String after) {
+        return is(FIXED) && !before.equals(after)
+                ? Optional.of("%s is %s and cannot be changed: create a database with %s %s, and import the data"
+                        .formatted(field, before, field, after))
+                : Optional.empty();
     }
 
     private <R extends Rule> Optional<R> rule(Class<R> kind) {

@@ -9,7 +9,11 @@ public sealed interface Rule {
         /** A branch key may set it. All other settings are closed to these keys. */
         FOR_BRANCH_KEYS,
         /** It protects other tenants, so a key of one tenant cannot raise it. */
-        TENANTS_ONLY_LOWER
+        TENANTS_ONLY_LOWER,
+        /** It is chosen at creation and never changes. A branch always has its parent's value. */
+        FIXED,
+        /** Its {@link Guard} applies to turning it on, also in a new database, and not to turning it off. */
+        GUARDED_WHEN_ON
     }
 
     /**
@@ -19,6 +23,6 @@ public sealed interface Rule {
      */
     record Guard(String permission, String effect) implements Rule {}
 
-    /** A request may name another value than the default only if all nodes know this format. */
+    /** A request may change the value to another one than the default only if all nodes know this format. */
     record OldestFormat(int number) implements Rule {}
 }

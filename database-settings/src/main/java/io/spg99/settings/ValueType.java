@@ -21,6 +21,11 @@ public interface ValueType {
     /** Follows "must be" in an error message. */
     String rule();
 
+    /** Follows "must be" in the message about {@code text}. It adds the cause if the rule alone does not show it. */
+    default String rule(String text) {
+        return rule();
+    }
+
     /** Returns the canonical form of a text that has no space around it, or empty if the text breaks the rule. */
     Optional<String> parse(String text);
 

@@ -33,6 +33,10 @@ class DatabaseSettingsIT {
     private static final ObjectNode RESETS = each(setting -> JSON.valueToTree("default"));
     private static final ObjectNode SAMPLES = each(setting -> JSON.valueToTree(sample(setting)));
 
+    /** The samples that an existing database can get. */
+    private static final ObjectNode CHANGES = each(setting ->
+            setting.is(Trait.FIXED) ? JSON.valueToTree(setting.defaultValue()) : SAMPLES.get(setting.field()));
+
     /** Returns a value other than the default, as the API shows it. A setting without one does not compile. */
     private static Object sample(DatabaseSetting setting) {
         return switch (setting) {
@@ -40,14 +44,15 @@ class DatabaseSettingsIT {
             case IDLE_TIMEOUT -> "1h30m";
             case MIN_PROFILE -> "L2";
             case MAX_PROFILE -> "L4";
-            case AUTOSCALE, LOGICAL_REPLICATION -> true;
-            case POOL_MODE -> "session";
+            case AUTOSCALE, LOGICAL_REPLICATION, SQL_MANAGED -> true;
+            case POOL_MODE, ROLE_POOL_MODE -> "session";
             case ALLOWED_ADDRESSES -> List.of("127.0.0.1", "10.0.0.0/8");
             case REPLICAS -> 2;
             case MAX_STORAGE_BYTES -> 10_000_000_000L;
             case MAX_WAL_RATE -> 20_000_000;
             case HISTORY_RETENTION -> "7d";
             case EXPIRES_AT -> "2099-01-01T00:00:00Z";
+            case LOCALE -> "de-DE";
         };
     }
 
@@ -64,9 +69,13 @@ class DatabaseSettingsIT {
                 assertEquals(SAMPLES, send(dev, "POST", "", SAMPLES.deepCopy().put("name", "full")));
                 assertEquals(defaults, send(dev, "PUT", "/reset", RESETS));
                 for (DatabaseSetting setting : DatabaseSetting.ALL) {
-                    changeAndReset(dev, setting.field(), defaults);
+                    if (setting.is(Trait.FIXED)) {
+                        assertOnlyItsValueIsAccepted(dev, setting.field());
+                    } else {
+                        changeAndReset(dev, setting.field(), defaults);
+                    }
                 }
-                apply(dev, SAMPLES, SAMPLES);
+                apply(dev, CHANGES, CHANGES);
                 assertNullOnlyRemoves(dev, defaults);
                 apply(dev, RESETS, defaults);
                 setAndReset(dev, defaults);
@@ -75,10 +84,10 @@ class DatabaseSettingsIT {
                 inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()));
                 assertEquals(
                         inherited, send(dev, "PUT", "/branch", JSON.readTree("{\"from\":{\"database\":\"full\"}}")));
-                assertEquals(SAMPLES, send(dev, "PUT", "/reset", SAMPLES));
+                assertEquals(CHANGES, send(dev, "PUT", "/reset", CHANGES));
             }
             try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
-                Map.of("plain", defaults, "full", SAMPLES, "reset", SAMPLES, "branch", inherited)
+                Map.of("plain", defaults, "full", SAMPLES, "reset", CHANGES, "branch", inherited)
                         .forEach((name, expected) -> assertStored(dev, name, expected));
             }
         } finally {
@@ -102,16 +111,25 @@ class DatabaseSettingsIT {
         assertEquals(defaults, send(dev, "PATCH", "/plain", RESETS.deepCopy().retain(field)), field);
     }
 
+    private static void assertOnlyItsValueIsAccepted(DevProcess dev, String field) throws Exception {
+        ObjectNode sample = SAMPLES.deepCopy().retain(field);
+        assertEquals(SAMPLES, send(dev, "PATCH", "/full", sample));
+        assertEquals(
+                400, dev.api().call("PATCH", DBS + "/plain", sample.toString()).status());
+        assertDryRun(dev, dev.get("api_key"), "full: " + sample, 0, "Nothing to change");
+        assertDryRun(dev, dev.get("api_key"), "plain: " + sample, 1, "cannot be changed");
+    }
+
     /** Programs write null for the fields that they do not set, and must not lose history or slots by that. */
     private static void assertNullOnlyRemoves(DevProcess dev, ObjectNode defaults) throws Exception {
         ObjectNode nulls = each(setting -> NullNode.getInstance());
-        ObjectNode expected = SAMPLES.deepCopy();
+        ObjectNode expected = CHANGES.deepCopy();
         expected.setAll(defaults.deepCopy().retain("max_storage_bytes", "max_wal_rate", "expires_at"));
         apply(dev, nulls.deepCopy().without("allowed_addresses"), expected);
-        send(dev, "PATCH", "/plain", SAMPLES);
+        send(dev, "PATCH", "/plain", CHANGES);
         expected.putArray("allowed_addresses");
         assertEquals(expected, send(dev, "PATCH", "/plain", nulls));
-        send(dev, "PATCH", "/plain", SAMPLES);
+        send(dev, "PATCH", "/plain", CHANGES);
     }
 
     private static void apply(DevProcess dev, ObjectNode wanted, ObjectNode expected) throws Exception {
@@ -126,6 +144,7 @@ class DatabaseSettingsIT {
         String tenantKey = key(dev, "'scope':'tenant','permissions':['can_scale']");
         assertDryRun(dev, tenantKey, "full: {max_storage_bytes: 1GB}", 0, "10.0 GB -> 1.0 GB");
         assertDryRun(dev, tenantKey, "full: {max_storage_bytes: default}", 4, "can only lower");
+        assertDryRun(dev, tenantKey, "plain: {sql_managed: true}", 4, "can_delete");
 
         String branchKey = key(dev, "'database':'plain'");
         String branch = "{\"from\":{\"database\":\"plain\"},\"idle_timeout\":\"1h\"}";
@@ -154,12 +173,15 @@ class DatabaseSettingsIT {
     private static void setAndReset(DevProcess dev, ObjectNode defaults) throws Exception {
         List<String> set = new ArrayList<>(List.of("db", "set", "demo/plain"));
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
-            set.add(sample(setting).toString().replaceAll("[\\[\\]]", ""));
+            if (!setting.is(Trait.FIXED)) {
+                set.add("--" + setting.field().replace("expires_at", "expires").replace('_', '-'));
+                set.add(sample(setting).toString().replaceAll("[\\[\\]]", ""));
+            }
         }
-        String summary = client(dev, "", set);
+        client(dev, "", set);
+        String summary = client(dev, "", List.of("db", "set", "demo/full", "--role-pool-mode", "session"));
         DatabaseSetting.fieldsAnd().forEach(field -> assertTrue(summary.contains(field + " "), field + summary));
-        assertStored(dev, "plain", SAMPLES);
+        assertStored(dev, "plain", CHANGES);
         for (int value = set.size() - 1; set.get(value - 1).startsWith("--"); value -= 2) {
             set.set(value, "default");
         }

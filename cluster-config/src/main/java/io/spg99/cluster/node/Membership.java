@@ -131,6 +131,7 @@ final class Membership {
         roles.add(ManifestFormats.READS_VERSION_2);
         roles.add(NodeList.READS_FORMAT_5);
         roles.add(SafekeeperGroups.KNOWS_GROUPS);
+        roles.add(NodeList.READS_FORMAT_7);
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
             own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));

@@ -27,8 +27,10 @@ import org.apache.pekko.cluster.typed.Cluster;
 /** The nodes of the platform, as this node's {@link NodeRegistry} knows them. Any thread may call it. */
 final class NodeList implements ClusterNodes {
 
-    /** A member whose program knows the features behind the API's {@code FeatureGate} has this cluster role. */
+    /** A member has one of these cluster roles for each format of the API's {@code FeatureGate} that it knows. */
     static final String READS_FORMAT_5 = "reads-format-5";
+
+    static final String READS_FORMAT_7 = "reads-format-7";
 
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
@@ -94,6 +96,11 @@ final class NodeList implements ClusterNodes {
     @Override
     public List<String> olderMembers() {
         return membersWithout(system, READS_FORMAT_5);
+    }
+
+    @Override
+    public List<String> membersWithoutFormat7() {
+        return membersWithout(system, READS_FORMAT_7);
     }
 
     /** Returns the {@code host:port} of each member, reachable or not, that lacks this cluster role. */

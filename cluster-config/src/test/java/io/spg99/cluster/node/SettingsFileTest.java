@@ -73,7 +73,8 @@ class SettingsFileTest {
                         "gateway",
                         ManifestFormats.READS_VERSION_2,
                         NodeList.READS_FORMAT_5,
-                        SafekeeperGroups.KNOWS_GROUPS),
+                        SafekeeperGroups.KNOWS_GROUPS,
+                        NodeList.READS_FORMAT_7),
                 all.getStringList("pekko.cluster.roles"));
     }
 

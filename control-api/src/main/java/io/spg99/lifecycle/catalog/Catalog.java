@@ -118,6 +118,18 @@ public final class Catalog implements AutoCloseable {
         return sql.transaction(connection -> version(connection) >= Migrations.FORMAT_5);
     }
 
+    /** Like {@link #refuseOlderPrograms}, for all programs that do not know format 7. */
+    public CompletionStage<Done> requireFormat7() {
+        return sql.transaction(connection -> {
+            Migrations.record(connection, Migrations.FORMAT_7);
+            return Done.getInstance();
+        });
+    }
+
+    public CompletionStage<Boolean> requiresFormat7() {
+        return sql.transaction(connection -> version(connection) >= Migrations.FORMAT_7);
+    }
+
     private CompletionStage<Done> ensureAccount(Clock clock) {
         return sql.transaction(connection -> {
             try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.account"

@@ -18,7 +18,9 @@ import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -202,6 +204,26 @@ public final class DatabaseRows implements DatabaseCatalog {
                 select.setString(3, nameOrId);
                 select.setString(4, nameOrId);
                 return rows(select).stream().findFirst();
+            }
+        });
+    }
+
+    /** Returns the name of each of these databases that exists, by its id. */
+    public CompletionStage<Map<String, String>> names(List<String> databaseIds) {
+        if (databaseIds.isEmpty()) {
+            return CompletableFuture.completedStage(Map.of());
+        }
+        return sql.transaction(connection -> {
+            try (PreparedStatement select =
+                    connection.prepareStatement("SELECT id, name FROM catalog.database WHERE id = ANY (?)")) {
+                select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
+                Map<String, String> names = new HashMap<>();
+                try (ResultSet rows = select.executeQuery()) {
+                    while (rows.next()) {
+                        names.put(rows.getString(1), rows.getString(2));
+                    }
+                }
+                return names;
             }
         });
     }

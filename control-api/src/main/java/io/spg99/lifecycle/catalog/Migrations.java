@@ -39,6 +39,9 @@ final class Migrations {
     /** The version of a catalog whose platform has put a database into a Safekeeper group other than the first. */
     static final int GROUPS = 12;
 
+    /** The version of a catalog whose platform has used a feature of format 7. */
+    static final int FORMAT_7 = 13;
+
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -58,8 +61,8 @@ final class Migrations {
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 int version = version(statement);
-                if (version > GROUPS) {
-                    throw new SQLException("catalog is newer than this program: found=" + version + " known=" + GROUPS
+                if (version > FORMAT_7) {
+                    throw new SQLException("catalog is newer than this program: found=" + version + " known=" + FORMAT_7
                             + "; run the newer program");
                 }
                 for (int next = version + 1; next <= last; next++) {

@@ -93,7 +93,8 @@ final class AllDatabasesRoutes {
     }
 
     private CompletionStage<List<ObjectNode>> withImports(List<DatabaseView> views) {
-        return ImportField.addTo(views.stream().map(DatabaseAnswers::json).toList(), catalog);
+        return ImportField.addTo(views.stream().map(DatabaseAnswers::json).toList(), catalog)
+                .thenCompose(items -> ParentField.update(items, catalog));
     }
 
     private static long total(DatabaseSearch.Found found, Optional<Lifecycle> state) {

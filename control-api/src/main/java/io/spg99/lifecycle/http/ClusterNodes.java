@@ -27,6 +27,11 @@ public interface ClusterNodes {
         return List.of();
     }
 
+    /** The same for format 7. */
+    default List<String> membersWithoutFormat7() {
+        return olderMembers();
+    }
+
     /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */
     default CompletionStage<Outcome> change(String name, Change change) {
         return CompletableFuture.completedStage(new Refused("the nodes of this platform cannot be changed"));

@@ -70,6 +70,7 @@ final class DatabaseAnswers {
             ObjectNode json = AddressesField.with(view, allowed);
             more.forEach(json::putPOJO);
             return ImportField.addTo(List.of(json), catalog)
+                    .thenCompose(one -> ParentField.update(one, catalog))
                     .thenCompose(one -> ReadersFields.addDsn(one, services))
                     .thenApply(done -> Responses.json(status, json)
                             .addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed))));

@@ -157,7 +157,7 @@ final class DatabaseRoutes {
         });
     }
 
-    private static void requireNotReserved(String name) {
+    static void requireNotReserved(String name) {
         if (name.equals(TenantDirectory.CONSOLE)) {
             throw ApiError.badField(
                     "name", "the name \"" + name + "\" is reserved for the admin console: choose another");
@@ -267,6 +267,7 @@ final class DatabaseRoutes {
                         .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
                         .toList())
                 .thenCompose(items -> ImportField.addTo(items, catalog))
+                .thenCompose(items -> ParentField.update(items, catalog))
                 .thenCompose(items -> ReadersFields.addDsn(items, services));
     }
 

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule.Guard;
 import io.spg99.settings.Rule.Trait;
 import io.spg99.settings.ValueType;
 import java.time.Instant;
@@ -27,23 +28,29 @@ record SettingFields(ApiServices services, ApiSettings platform) {
     record Initial(Profile size, Tunables tunables, List<String> addresses) {}
 
     CompletionStage<Initial> forNew(ApiRequest request) {
-        return initial(request, platform::initialValue);
+        return initial(request, read(request.body(), platform::initialValue), platform::initialValue);
     }
 
     CompletionStage<Initial> forBranch(ApiRequest request, DatabaseView parent) {
+        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
+        named.forEach((setting, value) -> requireParentsValue(setting, parent, value));
         return services.catalog()
                 .allowedAddresses()
                 .of(parent.id())
                 .thenCompose(addresses -> initial(
                         request,
+                        named,
                         setting -> setting.is(Trait.INHERITED)
                                 ? StoredSettings.value(setting, parent, addresses)
                                 : platform.initialValue(setting)));
     }
 
-    private CompletionStage<Initial> initial(ApiRequest request, Function<DatabaseSetting, String> unnamed) {
-        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
-        named.forEach((setting, value) -> requireMayRaise(request.key(), setting, unnamed.apply(setting), value));
+    private CompletionStage<Initial> initial(
+            ApiRequest request, Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
+        named.forEach((setting, value) -> {
+            requireMayRaise(request.key(), setting, unnamed.apply(setting), value);
+            setting.guardAtCreation(value).ifPresent(guard -> require(request.key(), guard, setting.field()));
+        });
         Map<DatabaseSetting, String> all = new EnumMap<>(named);
         DatabaseSetting.ALL.forEach(setting -> all.computeIfAbsent(setting, unnamed));
         Tunables blank = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
@@ -51,7 +58,7 @@ record SettingFields(ApiServices services, ApiSettings platform) {
         List<String> addresses =
                 ValueType.Addresses.ranges(all.computeIfAbsent(DatabaseSetting.ALLOWED_ADDRESSES, unnamed));
         Initial initial = new Initial(sized.size().orElseThrow(), sized.tunables(), addresses);
-        return requireFormats(named).thenApply(done -> initial);
+        return requireFormats(named, unnamed).thenApply(done -> initial);
     }
 
     CompletionStage<Sizing.Result> forChange(ApiRequest request, DatabaseView view, List<String> addresses) {
@@ -60,14 +67,15 @@ record SettingFields(ApiServices services, ApiSettings platform) {
         Sizing.Result sized = new Sizing(view.size(), view.targetProfile(), tunables).after(named);
         named.forEach((setting, value) -> {
             String before = StoredSettings.value(setting, view, addresses);
+            setting.obstacle(before, value).ifPresent(obstacle -> {
+                throw ApiError.badField(setting.field(), obstacle);
+            });
             requireMayRaise(request.key(), setting, before, value);
             setting.guard(before, value)
-                    .ifPresent(guard -> KeyRights.require(
-                            request.key(),
-                            Permission.parse(guard.permission()).orElseThrow(),
-                            "this change of " + setting.field() + " " + guard.effect()));
+                    .ifPresent(guard -> require(request.key(), guard, "this change of " + setting.field()));
         });
-        return requireFormats(named).thenApply(done -> sized);
+        return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
+                .thenApply(done -> sized);
     }
 
     /** Returns empty if the request leaves the addresses as they are. */
@@ -102,7 +110,11 @@ record SettingFields(ApiServices services, ApiSettings platform) {
                 body.shown(field)
                         .filter(ValueType.NEVER::equals)
                         .or(() -> body.expiry(field).map(Instant::toString));
-            default -> body.scalar(field, text -> type.parse(text.strip()), "must be " + type.rule());
+            default -> {
+                String rule =
+                        body.shown(field).map(text -> type.rule(text.strip())).orElseGet(type::rule);
+                yield body.scalar(field, text -> type.parse(text.strip()), "must be " + rule);
+            }
         };
     }
 
@@ -112,6 +124,20 @@ record SettingFields(ApiServices services, ApiSettings platform) {
             after = StoredSettings.with(after, entry.getKey(), entry.getValue());
         }
         return after;
+    }
+
+    private static void require(ApiKey key, Guard guard, String subject) {
+        KeyRights.require(key, Permission.parse(guard.permission()).orElseThrow(), subject + " " + guard.effect());
+    }
+
+    private static void requireParentsValue(DatabaseSetting setting, DatabaseView parent, String value) {
+        String inherited = StoredSettings.value(setting, parent, List.of());
+        if (setting.is(Trait.FIXED) && !inherited.equals(value)) {
+            throw ApiError.badField(
+                    setting.field(),
+                    "a branch has the %s of its parent, which is %s: leave out field \"%s\""
+                            .formatted(setting.field(), inherited, setting.field()));
+        }
     }
 
     private static void requireMayRaise(ApiKey key, DatabaseSetting setting, String before, String after) {
@@ -125,12 +151,20 @@ record SettingFields(ApiServices services, ApiSettings platform) {
         }
     }
 
-    /** Fails while a node is a member that would neither enforce nor keep one of the values. */
-    private CompletionStage<Void> requireFormats(Map<DatabaseSetting, String> named) {
+    /**
+     * Fails while a node is a member that would neither enforce nor keep one of the values.
+     *
+     * @param unnamed gives the value that a setting would have without the request; naming that value needs no format
+     */
+    private CompletionStage<Void> requireFormats(
+            Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
         CompletionStage<Void> checked = CompletableFuture.completedStage(null);
         for (DatabaseSetting setting : named.keySet()) {
             Optional<Integer> format = setting.oldestFormat();
-            if (format.isPresent() && !setting.defaultValue().equals(named.get(setting))) {
+            String value = named.get(setting);
+            if (format.isPresent()
+                    && !setting.defaultValue().equals(value)
+                    && !unnamed.apply(setting).equals(value)) {
                 checked = checked.thenCompose(done -> FeatureGate.require(services, format.get(), setting.field()));
             }
         }

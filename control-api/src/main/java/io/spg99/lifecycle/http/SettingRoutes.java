@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,16 @@ record SettingRoutes(ApiSettings platform) {
         List<String> choices = type instanceof ValueType.Choice choice ? choice.words() : List.of();
         Optional<String> reset =
                 Optional.of(platform.initialValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
-        return Map.of("name", setting.field(), "form", type.placeholder(), "choices", choices, "default", reset);
+        return Map.of(
+                "name",
+                setting.field(),
+                "form",
+                type.placeholder(),
+                "choices",
+                choices,
+                "default",
+                reset,
+                "fixed",
+                setting.is(Rule.Trait.FIXED));
     }
 }

@@ -72,6 +72,8 @@ final class SettingSchemas {
             case Rule.Trait.INHERITED -> " A branch inherits it.";
             case Rule.Trait.FOR_BRANCH_KEYS -> " A branch key may set it.";
             case Rule.Trait.TENANTS_ONLY_LOWER -> " A key of one tenant can only lower it.";
+            case Rule.Trait.FIXED -> " A request that would change it is refused, also for a new branch.";
+            case Rule.Trait.GUARDED_WHEN_ON -> " Creating a database with true counts as a change.";
             case Rule.Guard guard -> " A change that %s needs %s.".formatted(guard.effect(), guard.permission());
             case Rule.OldestFormat format -> " It is refused while a node is too old for it.";
         };

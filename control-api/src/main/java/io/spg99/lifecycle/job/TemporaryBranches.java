@@ -14,7 +14,9 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -65,6 +67,10 @@ public final class TemporaryBranches {
         Profile size = parent.view().map(DatabaseView::size).orElse(of.size());
         String id = secrets.id();
         String prefix = of.name().substring(0, Math.min(of.name().length(), PREFIX_LENGTH));
+        Tunables tunables = StoredSettings.with(
+                new Tunables(LIFETIME, false, size, size, PoolMode.SESSION),
+                DatabaseSetting.LOCALE,
+                DatabaseSetting.LOCALE.valueIn(of.tunables().more()));
         return new Branch(
                 of.databaseId(),
                 new DatabaseSpec(
@@ -75,7 +81,7 @@ public final class TemporaryBranches {
                                 of.roleName(),
                                 size,
                                 secrets.id(),
-                                new Tunables(LIFETIME, false, size, size, PoolMode.SESSION))
+                                tunables)
                         .withFrom(new Copy(moment, false)));
     }
 

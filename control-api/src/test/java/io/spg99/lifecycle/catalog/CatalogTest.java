@@ -735,6 +735,12 @@ class CatalogTest {
             catalog = open();
             assertEquals(11, Catalog.version(connection));
             assertTrue(get(catalog.requiresFormat5()));
+            assertFalse(get(catalog.requiresFormat7()));
+            get(catalog.requireFormat7());
+            catalog.close();
+            catalog = open();
+            assertEquals(13, Catalog.version(connection));
+            assertTrue(get(catalog.requiresFormat7()));
         }
     }
 

@@ -9,6 +9,13 @@ final class FakeNodes implements ClusterNodes {
 
     volatile List<String> older = List.of();
 
+    volatile List<String> withoutFormat7 = List.of();
+
+    @Override
+    public List<String> membersWithoutFormat7() {
+        return withoutFormat7;
+    }
+
     @Override
     public List<String> olderMembers() {
         return older;

@@ -1,0 +1,51 @@
+// The dialog that creates a database.
+
+import { html, nothing } from 'lit-html';
+import { NAME } from './actions.js';
+import { addressOf, get, post, put } from './api.js';
+import { PROFILES, profileText } from './profiles.js';
+import { holder, may } from './rights.js';
+import { ask, say } from './ui.js';
+import { t } from './words.js';
+import './words-access.js';
+
+/** Suggestions only. The server accepts any locale that ICU knows. */
+const LOCALES = ['C.UTF-8', 'und', 'en-US', 'de-DE', 'es-ES', 'fr-FR', 'ru-RU'];
+
+/** Asks for a new database of an existing or a new tenant, and opens its page. */
+export async function askToCreate() {
+  /** @type {{items: {name: string}[]}} */
+  const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
+  const one = tenants.items.length === 1 ? tenants.items[0].name : '';
+  ask({
+    title: t('create_database'),
+    action: t('create'),
+    view: () => html`<label
+        >${t('tenant')}<input name="tenant" list="tenants" value=${one} required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!one} />
+        <small>${may('can_create_tenant') ? t('new_tenant_hint') : nothing}</small></label
+      >
+      <datalist id="tenants">${tenants.items.map(({ name }) => html`<option value=${name}></option>`)}</datalist>
+      <label
+        >${t('name')}<input name="name" required pattern=${NAME} autocomplete="off" spellcheck="false" ?autofocus=${!!one} />
+        <small>${t('name_rule')}</small></label
+      >
+      <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>
+      <label
+        >${t('locale')}<input name="locale" list="locales" placeholder="C.UTF-8" autocomplete="off" spellcheck="false" />
+        <small>${t('new_locale_hint')}</small></label
+      >
+      <datalist id="locales">${LOCALES.map((locale) => html`<option value=${locale}></option>`)}</datalist>`,
+    work: async (form) => {
+      const tenant = String(form.get('tenant'));
+      const name = String(form.get('name'));
+      if (holder().scope !== 'tenant' && may('can_create_tenant') && !tenants.items.some((other) => other.name === tenant)) {
+        await put(`/v2/tenants/${encodeURIComponent(tenant)}`);
+      }
+      // An older node refuses the field, so it is sent only if the user has chosen a locale.
+      const locale = String(form.get('locale')).trim() || undefined;
+      await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size'), locale });
+      say(t('created_database', { name }));
+      location.hash = addressOf({ tenant, name });
+    },
+  });
+}

@@ -1,0 +1,29 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.Catalog;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The field {@code parent} of a database. A branch stores only the name that its parent had when it was made. */
+final class ParentField {
+
+    private static final String ID = "parent_id";
+
+    private ParentField() {}
+
+    /** Gives each branch the current name of its parent, unless the parent was deleted. */
+    static CompletionStage<List<ObjectNode>> update(List<ObjectNode> databases, Catalog catalog) {
+        List<ObjectNode> branches =
+                databases.stream().filter(json -> json.hasNonNull(ID)).toList();
+        return catalog.databases()
+                .names(branches.stream().map(json -> json.path(ID).asText()).toList())
+                .thenApply(names -> {
+                    branches.forEach(
+                            json -> Optional.ofNullable(names.get(json.path(ID).asText()))
+                                    .ifPresent(name -> json.put("parent", name)));
+                    return databases;
+                });
+    }
+}

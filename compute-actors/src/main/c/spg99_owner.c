@@ -17,6 +17,8 @@
  *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
  *    sources.c         limits where subscriptions connect to
  *    replication.c     lets the owner publish all tables, and refuses slots where logical replication is off
+ *    unlogged.c        logs the tables and sequences that are declared UNLOGGED
+ *    init_forks.c      keeps really unlogged sequences and indexes usable in the next server
  *    refusals.c        refuses what the platform does not offer, and says what works instead
  */
 #include <stdio.h>
@@ -113,6 +115,17 @@ change_owner_of_event_trigger(const AlterOwnerStmt *statement)
 
 /*** Statements ***/
 
+/* The owner has the attribute CREATEDB, with which PostgreSQL would let it give the database to another role. */
+static void
+check_database_owner(const AlterOwnerStmt *statement)
+{
+    if (statement->objectType == OBJECT_DATABASE &&
+        get_database_oid(AS(String, statement->object)->sval, true) == MyDatabaseId &&
+        get_rolespec_oid(statement->newowner, false) != database_owner())
+        refuse("change owner of database",
+               "The tenant's user stays the owner. Use GRANT ... ON DATABASE, or restore with --no-owner.");
+}
+
 static void
 run_for_user(void *argument)
 {
@@ -120,6 +133,8 @@ run_for_user(void *argument)
     const Node *statement = utility->planned->utilityStmt;
 
     check_statement(statement);
+    if (statement->type == T_AlterOwnerStmt && is_owner())
+        check_database_owner(AS(AlterOwnerStmt, statement));
     if (statement->type == T_CreateEventTrigStmt && is_owner())
         create_event_trigger(utility);
     else if (statement->type == T_AlterOwnerStmt && AS(AlterOwnerStmt, statement)->objectType == OBJECT_EVENT_TRIGGER &&
@@ -142,6 +157,7 @@ owner_utility(PlannedStmt *planned, const char *query, bool read_only_tree, Proc
     if (statement->type != T_TransactionStmt)
     {
         before_subscription_statement(statement);
+        log_unlogged(&utility);
         with_function_parameters(&utility, superuser() ? run_for_superuser : run_for_user);
         note_changed_role();
     }
@@ -169,6 +185,8 @@ owner_transaction(XactEvent event, void *unused)
 {
     (void) unused;
     on_subscription_transaction(event);
+    if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
+        log_new_init_forks();
     if (event == XACT_EVENT_COMMIT && !session_begins)
         after_login_triggers();
     if (event == XACT_EVENT_PRE_COMMIT && session_begins && MyDatabaseId != 0)
@@ -253,4 +271,6 @@ _PG_init(void)
     RegisterXactCallback(owner_transaction, NULL);
     watch_role_cache();
     postpone_launcher();
+    define_unlogged_parameter();
+    watch_sequence_redo();
 }

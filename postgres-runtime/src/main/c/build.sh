@@ -22,7 +22,7 @@ describe() {
         spg99_owner)
             options="$options -D_GNU_SOURCE"
             libraries=-ldl
-            loss="owners of databases have no event triggers or subscriptions, and their roles no logins"
+            loss="owners have no event triggers or subscriptions, their roles no logins, and unlogged tables lose rows"
             ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
         spg99_lz4) loss="a server without lz4 refuses COMPRESSION lz4" ;;

@@ -174,6 +174,7 @@ extern bool errstart(int elevel, const char *domain);
 extern bool errstart_cold(int elevel, const char *domain);
 extern int errcode(int sqlerrcode);
 extern int errmsg_internal(const char *format, ...) __attribute__((format(printf, 1, 2)));
+extern int errdetail_internal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 extern int errhint(const char *format, ...) __attribute__((format(printf, 1, 2)));
 extern void errfinish(const char *filename, int lineno, const char *funcname);
 extern void FlushErrorState(void);
@@ -245,6 +246,7 @@ ENUM_TYPE(NodeTag);
 #define T_CreateRoleStmt 182
 #define T_AlterRoleStmt 183
 #define T_AlterRoleSetStmt 184
+#define T_CreateSeqStmt 186
 #define T_DropStmt 194
 #define T_TruncateStmt 195
 #define T_CommentStmt 196
@@ -360,6 +362,7 @@ ENUM_TYPE(AlterTableType);
 #define AT_SetCompression 13
 #define AT_AlterColumnType 25
 #define AT_ChangeOwner 27
+#define AT_SetLogged 30
 #define AT_SetUnLogged 31
 #define AT_EnableTrigAll 42
 #define AT_DisableTrigAll 43
@@ -445,10 +448,26 @@ typedef struct
 
 typedef struct
 {
-    char skipped[32];
+    char skipped[24];
+    char *relname;
     bool inh;
+    char relpersistence;
     MORE_FIELDS
 } RangeVar;
+
+typedef struct
+{
+    NodeTag type;
+    RangeVar *rel;
+    MORE_FIELDS
+} IntoClause;
+
+typedef struct
+{
+    NodeTag type;
+    RangeVar *sequence;
+    MORE_FIELDS
+} CreateSeqStmt;
 
 typedef struct
 {
@@ -617,6 +636,7 @@ typedef struct
 {
     NodeTag type;
     Node *query;
+    IntoClause *into;
     MORE_FIELDS
 } CreateTableAsStmt;
 
@@ -640,7 +660,8 @@ typedef struct
 
 typedef struct
 {
-    char skipped[16];
+    NodeTag type;
+    RangeVar *relation;
     List *tableElts;
     MORE_FIELDS
 } CreateStmt;
@@ -1267,6 +1288,54 @@ extern void wal_segment_open(XLogReaderState *reader, uint64_t segment, uint32_t
 extern void wal_segment_close(XLogReaderState *reader);
 extern void heap_xlog_logical_rewrite(XLogReaderState *reader);
 
+/*** access/xlog_internal.h, access/xloginsert.h, catalog/storage.h, storage/bufmgr.h, storage/smgr.h ***/
+
+#define RM_SEQ_ID 15
+#define INVALID_PROC_NUMBER -1
+#define BUFFER_LOCK_SHARE 1
+#define BUFFER_LOCK_EXCLUSIVE 2
+
+ENUM_TYPE(ForkNumber);
+#define INIT_FORKNUM 3
+
+ENUM_TYPE(ReadBufferMode);
+#define RBM_NORMAL 0
+
+typedef uint32_t BlockNumber;
+typedef int Buffer;
+typedef struct BufferAccessStrategyData *BufferAccessStrategy;
+typedef struct SMgrRelationData *SMgrRelation;
+
+typedef struct
+{
+    Oid spcOid;
+    Oid dbOid;
+    Oid relNumber;
+} RelFileLocator;
+
+typedef struct
+{
+    const char *rm_name;
+    void (*rm_redo)(XLogReaderState *record);
+    char skipped[48];
+} RmgrData;
+
+extern RmgrData RmgrTable[];
+extern void XLogRecGetBlockTag(XLogReaderState *record, uint8_t id, RelFileLocator *file, ForkNumber *fork,
+                               BlockNumber *block);
+extern int smgrGetPendingDeletes(bool at_commit, RelFileLocator **files);
+extern SMgrRelation smgropen(RelFileLocator file, int process);
+extern bool smgrexists(SMgrRelation storage, ForkNumber fork);
+extern BlockNumber smgrnblocks(SMgrRelation storage, ForkNumber fork);
+extern Buffer ReadBufferWithoutRelcache(RelFileLocator file, ForkNumber fork, BlockNumber block, ReadBufferMode mode,
+                                        BufferAccessStrategy strategy, bool permanent);
+extern XLogRecPtr BufferGetLSNAtomic(Buffer buffer);
+extern XLogRecPtr log_newpage_buffer(Buffer buffer, bool standard_layout);
+extern void MarkBufferDirty(Buffer buffer);
+extern void LockBuffer(Buffer buffer, int mode);
+extern void FlushOneBuffer(Buffer buffer);
+extern void UnlockReleaseBuffer(Buffer buffer);
+
 /*** storage/lwlock.h, storage/spin.h, utils/wait_event.h ***/
 
 #define NUM_INDIVIDUAL_LWLOCKS 53
@@ -1512,7 +1581,9 @@ extern const uint16_t fmgr_builtin_oid_index[];
 #define RELKIND_PARTITIONED_TABLE 112 /* 'p' */
 #define RELKIND_MATVIEW 109           /* 'm' */
 #define RELKIND_COMPOSITE_TYPE 99     /* 'c' */
+#define RELPERSISTENCE_PERMANENT 112  /* 'p' */
 #define RELPERSISTENCE_TEMP 116       /* 't' */
+#define RELPERSISTENCE_UNLOGGED 117   /* 'u' */
 #define ExtensionRelationId 3079
 #define NamespaceRelationId 2615
 #define ProcedureRelationId 1255
@@ -1711,6 +1782,7 @@ extern void CacheRegisterSyscacheCallback(int cache, SyscacheCallbackFunction ca
 extern Oid get_publication_oid(const char *name, bool missing_ok);
 extern char *get_func_name(Oid function);
 extern char get_rel_relkind(Oid relation);
+extern char get_rel_persistence(Oid relation);
 extern char *get_namespace_name(Oid schema);
 extern char *get_attname(Oid relation, int16_t column, bool missing_ok);
 extern int16_t get_attnum(Oid relation, const char *name);

@@ -52,6 +52,12 @@ keeps_values(ColumnType from, ColumnType to)
     return to.type == from.type && (to.modifier < 0 || to.modifier == from.modifier);
 }
 
+static bool
+is_unlogged(Oid table)
+{
+    return get_rel_relkind(table) != '\0' && get_rel_persistence(table) == RELPERSISTENCE_UNLOGGED;
+}
+
 Alteration *
 alterations_begin(const AlterTableStmt *statement)
 {
@@ -83,7 +89,8 @@ alterations_end(const AlterTableStmt *statement, const Alteration *alteration)
     {
         const AlterTableCmd *command = command_at(statement, i);
 
-        if (command->subtype == AT_SetUnLogged)
+        /* The library spg99_owner may have kept the table logged. */
+        if (command->subtype == AT_SetUnLogged && is_unlogged(alteration->table))
             objects_note_altered(alteration->table, 0);
         else if (command->subtype == AT_AlterColumnType && alteration->before[i].type != 0)
         {

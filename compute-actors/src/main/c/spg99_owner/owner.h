@@ -140,6 +140,20 @@ bool publish_for_owner(Utility *utility);
 /* From now on, this process checks each connection of a subscription. Call it after libpqwalreceiver is loaded. */
 void check_sources(void);
 
+/*** unlogged.c ***/
+
+void define_unlogged_parameter(void);
+
+/* Changes UNLOGGED in the statement to LOGGED, if the session's parameter says so. */
+void log_unlogged(Utility *utility);
+
+/*** init_forks.c ***/
+
+void watch_sequence_redo(void);
+
+/* Call it just before a transaction commits or prepares. */
+void log_new_init_forks(void);
+
 /*** login_triggers.c ***/
 
 void before_login_triggers(void);

@@ -141,7 +141,8 @@ class ExportIT {
         try (Connection connection = cli.connect("earlier");
                 Statement statement = connection.createStatement()) {
             statement.execute("""
-                    CREATE TABLE sale AS SELECT 'first sale' AS what; CREATE UNLOGGED TABLE cache ();
+                    CREATE TABLE sale AS SELECT 'first sale' AS what;
+                    SET spg99.durable_unlogged_tables = off; CREATE UNLOGGED TABLE cache ();
                     REVOKE SELECT ON sale FROM CURRENT_USER;
                     CREATE ROLE clerk; SELECT lo_from_bytea(77, 'scan'); ALTER LARGE OBJECT 77 OWNER TO clerk;
                     REVOKE clerk FROM CURRENT_USER;

@@ -123,6 +123,8 @@ class MainJobIT {
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE numbered (id serial PRIMARY KEY, v text)");
             statement.execute("INSERT INTO numbered (v) SELECT 'x' FROM generate_series(1, 1000)");
+            statement.execute("CREATE UNLOGGED TABLE durable AS SELECT 1 AS id");
+            statement.execute("SET spg99.durable_unlogged_tables = off");
             statement.execute("CREATE UNLOGGED TABLE volatile (id int)");
             statement.execute("INSERT INTO volatile VALUES (1)");
         }
@@ -139,6 +141,7 @@ class MainJobIT {
         try (Connection connection = kept.connect()) {
             assertEquals(1000, number(connection, "SELECT count(*) FROM numbered"));
             assertEquals(1001, number(connection, "INSERT INTO numbered (v) VALUES ('y') RETURNING id"));
+            assertEquals(1, number(connection, "SELECT count(*) FROM durable"));
             assertEquals(0, number(connection, "SELECT count(*) FROM volatile"));
         }
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
@@ -59,6 +60,19 @@ class PostgresBuildsIT {
     private static final String ORDER = "SELECT string_agg(id::text, ' ' ORDER BY icu, id) FROM word";
     private static final String FILES =
             "SELECT string_agg(pg_relation_filenode(name)::text, ' ') FROM unnest('{word_pkey,not_icu}'::regclass[]) name";
+
+    /** Each kind of index has an init fork too. */
+    private static final String UNLOGGED = """
+            SET LOCAL spg99.durable_unlogged_tables = off;
+            CREATE EXTENSION IF NOT EXISTS vector; CREATE EXTENSION IF NOT EXISTS bloom;
+            CREATE UNLOGGED TABLE %1$s (id serial PRIMARY KEY, tags int[], place point, embedding vector(1));
+            CREATE INDEX ON %1$s USING hash (id); CREATE INDEX ON %1$s USING brin (id);
+            CREATE INDEX ON %1$s USING bloom (id); CREATE INDEX ON %1$s USING gin (tags);
+            CREATE INDEX ON %1$s USING gist (place); CREATE INDEX ON %1$s USING spgist (place);
+            CREATE INDEX ON %1$s USING hnsw (embedding vector_l2_ops);
+            CREATE INDEX ON %1$s USING ivfflat (embedding vector_l2_ops)""";
+
+    private static final String INSERT = "INSERT INTO %s VALUES (DEFAULT, '{1}', '(1,1)', '[1]') RETURNING id";
 
     private static Path directory;
     private static Path builds;
@@ -149,6 +163,64 @@ class PostgresBuildsIT {
         assertEquals("0", sql(database, """
                 SELECT count(*) FROM pg_collation
                 WHERE collprovider = 'i' AND collversion <> pg_collation_actual_version(oid)"""));
+    }
+
+    /** PostgreSQL 17.10 loses the init fork of a sequence that it has replayed just before a promotion. */
+    @Test
+    void givenAnUnloggedSequence_whenAHandoffACrashOrASealReplaysItsCreation_thenItWorks() throws Exception {
+        create("{\"name\":\"scratch\"}");
+        sql("scratch", UNLOGGED.formatted("scaled"));
+        assertEquals(
+                202,
+                dev.api()
+                        .post(DATABASES + "/scratch/scale", "{\"profile\":\"L2\"}")
+                        .status());
+        dev.api()
+                .awaitDatabase(
+                        "demo",
+                        "scratch",
+                        Limits.HANG,
+                        view -> view.path("current_profile").asText().equals("L2"));
+        assertEquals("1", sql("scratch", INSERT.formatted("scaled")));
+
+        sql("scratch", UNLOGGED.formatted("crashed"));
+        long generation = describe("scratch").path("generation").asLong();
+        ProcessHandle.of(Long.parseLong(sql("scratch", "SELECT pg_backend_pid()")))
+                .flatMap(ProcessHandle::parent)
+                .orElseThrow()
+                .destroyForcibly();
+        Awaitility.await("the next writer serves")
+                .atMost(Limits.HANG)
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .until(() -> Long.parseLong(sql("scratch", "SELECT generation FROM spg99.status")) > generation);
+        assertEquals("1", sql("scratch", INSERT.formatted("crashed")));
+
+        sql("scratch", UNLOGGED.formatted("sealed"));
+        create("{\"name\":\"scripted\",\"from\":{\"database\":\"scratch\",\"prepare\":\"%s\"}}"
+                .formatted("CREATE UNLOGGED TABLE drawn AS SELECT nextval('sealed_id_seq') AS id"));
+        assertEquals("1", sql("scripted", "SELECT id FROM drawn"));
+        assertEquals("1", sql("scripted", INSERT.formatted("sealed")));
+    }
+
+    @Test
+    void givenAnAddedBuild_whenTheDoctorRuns_thenItNamesTheVersionAndWarnsUnlessThatIsCurrent() throws Exception {
+        create("{\"name\":\"examined\"}");
+        int version = Integer.parseInt(sql("examined", "SHOW server_version_num")) % 100;
+        int bundled = Integer.parseInt(PostgresBinaries.bundledVersion().substring("17.".length()));
+
+        String said = run(
+                        environment,
+                        "doctor",
+                        "--data",
+                        dev.data().toString(),
+                        "--http-port",
+                        "0",
+                        "--gateway-port",
+                        "0")
+                .output();
+
+        assertContains(said, "the build " + added);
+        assertEquals(version < bundled, said.contains("17." + version + ", which is older than the bundled"), said);
     }
 
     @Test

@@ -204,7 +204,7 @@ class TableRestoreIT {
         // The event trigger makes a restore wait after it has copied the rows.
         String before = databases.create("failing", """
                 CREATE TABLE sale AS SELECT generate_series(1, 1000) id; CREATE INDEX ON sale (id);
-                CREATE UNLOGGED TABLE cache ();
+                SET spg99.durable_unlogged_tables = off; CREATE UNLOGGED TABLE cache ();
                 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(900); END';
                 CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION pause();
                 ALTER EVENT TRIGGER pause ENABLE ALWAYS""");

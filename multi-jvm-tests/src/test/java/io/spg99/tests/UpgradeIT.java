@@ -137,6 +137,10 @@ class UpgradeIT {
         public void afterUpgrade(DevProcess dev) throws Exception {
             assertEquals(PostgresBinaries.bundledVersion(), execute(dev, "shop", "SHOW server_version"));
             use(dev, "upgraded");
+            for (String database : List.of("shop", "upgraded")) {
+                assertEquals("off", execute(dev, database, "SHOW spg99.durable_unlogged_tables"), database);
+                assertEquals("t", execute(dev, database, "SELECT rolcreatedb FROM pg_roles WHERE rolname = user"));
+            }
         }
 
         @Override

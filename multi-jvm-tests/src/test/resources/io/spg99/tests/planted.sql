@@ -24,6 +24,7 @@ INSERT INTO passport VALUES (1, repeat('PLANTED', 1000)), (2, 'PLANTED');
 CREATE TABLE visit (person int REFERENCES person, address text) PARTITION BY HASH (person);
 CREATE TABLE visit_0 PARTITION OF visit FOR VALUES WITH (MODULUS 1, REMAINDER 0);
 INSERT INTO visit SELECT id, city FROM person;
+SET spg99.durable_unlogged_tables = off;
 CREATE UNLOGGED TABLE cache AS SELECT email FROM person;
 SELECT lo_from_bytea(4711, 'PLANTED');
 

@@ -60,7 +60,7 @@ public final class Findings {
                 WARNING,
                 "unlogged",
                 "A sleep would empty an unlogged table, so these arrive as ordinary tables",
-                "If one may lose its rows, run ALTER TABLE ... SET UNLOGGED afterwards.");
+                "If one may lose its rows, run SET spg99.durable_unlogged_tables = off and ALTER TABLE ... SET UNLOGGED afterwards.");
     }
 
     /** @param names each with its kind, such as "publication orders" */

@@ -62,7 +62,7 @@ final class AgentQueries {
     /** Applies the managed configuration, and restores or removes the logical slots. */
     void configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold) throws IOException, SQLException {
         try (Connection connection = AgentSession.open(socket(writer))) {
-            // A database that has just got its name may have its parent's settings, which only a second pass finds.
+            // A role that was just renamed has its old attributes and settings, which only a second pass finds.
             if (ManagedConfiguration.apply(connection, spec)) {
                 ManagedConfiguration.apply(connection, spec);
             }

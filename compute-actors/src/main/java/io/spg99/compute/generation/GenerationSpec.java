@@ -26,6 +26,7 @@ import java.util.OptionalInt;
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
  * @param logical      whether the server has logical replication
  * @param limits       the limits with which the server starts; a message from an earlier release has none
+ * @param locale       the ICU locale of the database's default collation; empty if it sorts by code point
  */
 public record GenerationSpec(
         String databaseId,
@@ -42,7 +43,8 @@ public record GenerationSpec(
         int previous,
         Optional<String> tenant,
         boolean logical,
-        WriteLimits limits) {
+        WriteLimits limits,
+        Optional<String> locale) {
 
     /** The managed configuration with logical replication is another one, whose version is higher by this much. */
     private static final int LOGICAL_VERSIONS = 1000;
@@ -50,6 +52,42 @@ public record GenerationSpec(
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
         limits = Objects.requireNonNullElse(limits, WriteLimits.NONE);
+    }
+
+    /** A released constructor, from before {@code locale} was added. */
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince,
+            int previous,
+            Optional<String> tenant,
+            boolean logical,
+            WriteLimits limits) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                tenant,
+                logical,
+                limits,
+                Optional.empty());
     }
 
     /** A released constructor, from before {@code limits} was added. */

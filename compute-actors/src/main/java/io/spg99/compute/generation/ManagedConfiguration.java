@@ -1,7 +1,7 @@
 package io.spg99.compute.generation;
 
-import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.TenantDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -12,18 +12,20 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What must hold inside every database: the tenant's role, without power over the server, owns the user's database. Reads
- * first and changes only what differs: a change commits, and a commit waits for two Safekeepers.
+ * What must hold inside every server: the tenant's database has its name and its locale, and the tenant's role owns it,
+ * without power over the server. This reads first and changes only what differs, because a commit waits for two
+ * Safekeepers.
  */
 final class ManagedConfiguration {
 
     /** The version of the configuration that {@link #apply} establishes. */
-    static final int VERSION = 5;
+    static final int VERSION = 6;
 
     /**
      * The owner role has this role and may grant it. It may only grant those in {@link #TO_GIVE}. None of them can read
@@ -45,9 +47,9 @@ final class ManagedConfiguration {
     /** The library spg99_owner limits where subscriptions connect to. */
     private static final String SUBSCRIBE = "pg_create_subscription";
 
-    /** NULL where the role or the database does not exist. */
+    /** Returns one row, in which role_holds is NULL if the role does not exist. */
     private static final String READ = """
-            SELECT (SELECT rolcanlogin AND rolcreaterole AND NOT (rolsuper OR rolcreatedb OR rolbypassrls)
+            SELECT (SELECT rolcanlogin AND rolcreaterole AND rolcreatedb AND NOT (rolsuper OR rolbypassrls)
                            AND rolpassword IS NULL AND rolconnlimit = -1 AND (rolvaliduntil IS NULL OR rolvaliduntil = 'infinity')
                            AND (SELECT count(DISTINCT roleid) FROM pg_auth_members
                                 WHERE member = r.oid AND admin_option AND roleid IN (%s)) = %d
@@ -55,12 +57,11 @@ final class ManagedConfiguration {
                            AND has_parameter_privilege(r.oid, '%s', 'SET WITH GRANT OPTION')
                            AND pg_has_role(r.oid, '%s', 'USAGE')
                       FROM pg_authid r WHERE rolname = ?) AS role_holds,
-                   (SELECT pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
-                           AND has_database_privilege(datdba, oid, 'CONNECT')
-                      FROM pg_database WHERE datname = ?) AS database_holds,
-                   EXISTS (SELECT FROM pg_database WHERE datname = ?) AS unnamed,
-                   (SELECT rolname FROM pg_database JOIN pg_authid r ON r.oid = datdba
-                     WHERE datname IN (?, ?) AND NOT rolsuper) AS owner
+                   pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
+                       AND has_database_privilege(datdba, d.oid, 'CONNECT') AS database_holds,
+                   datname,
+                   (SELECT rolname FROM pg_authid r WHERE r.oid = datdba AND NOT rolsuper) AS owner
+            FROM pg_database d ORDER BY d.oid LIMIT 1
             """.formatted(
                     Stream.concat(Stream.of(MONITOR), TO_GIVE.stream())
                             .map(role -> "'" + role + "'::regrole")
@@ -70,8 +71,9 @@ final class ManagedConfiguration {
                     REPLICATION_ROLE,
                     SUBSCRIBE);
 
+    /** Tools look for CREATEDB before they create a database. The libraries never let PostgreSQL create one itself. */
     private static final String ROLE_OPTIONS =
-            " LOGIN NOSUPERUSER CREATEROLE NOCREATEDB NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
+            " LOGIN NOSUPERUSER CREATEROLE CREATEDB NOBYPASSRLS PASSWORD NULL CONNECTION LIMIT -1";
 
     private enum Found {
         MISSING,
@@ -89,11 +91,12 @@ final class ManagedConfiguration {
 
     /** Makes the configuration hold, and restores the owner's access. Blocks. Returns true if it changed something. */
     static boolean apply(Connection connection, GenerationSpec spec) throws SQLException {
-        return apply(connection, spec.databaseName(), spec.roleName());
+        return apply(connection, spec.databaseName(), spec.roleName(), spec.locale());
     }
 
-    static boolean apply(Connection connection, String databaseName, String roleName) throws SQLException {
-        List<String> changes = changes(connection, databaseName, roleName);
+    static boolean apply(Connection connection, String databaseName, String roleName, Optional<String> locale)
+            throws SQLException {
+        List<String> changes = changes(connection, databaseName, roleName, locale);
         if (changes.isEmpty()) {
             return false;
         }
@@ -128,67 +131,73 @@ final class ManagedConfiguration {
         return connection;
     }
 
-    private static List<String> changes(Connection connection, String databaseName, String roleName)
-            throws SQLException {
-        String role = quote(roleName);
-        String database = quote(databaseName);
+    private static List<String> changes(
+            Connection connection, String databaseName, String roleName, Optional<String> locale) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(READ)) {
             query.setString(1, roleName);
             query.setString(2, roleName);
-            query.setString(3, databaseName);
-            query.setString(4, BaseImages.USER_DATABASE);
-            query.setString(5, databaseName);
-            query.setString(6, BaseImages.USER_DATABASE);
             try (ResultSet row = query.executeQuery()) {
                 row.next();
-                List<String> changes = new ArrayList<>();
-                List<String> grants = List.of(
-                        "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
-                        "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
-                        "GRANT " + SUBSCRIBE + " TO " + role,
-                        "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role,
-                        "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
-                switch (found(row, 1)) {
-                    case MISSING -> {
-                        // An adopted timeline can have another tenant's role. Renaming it keeps all that it owns.
-                        String formerOwner = row.getString(4);
-                        changes.add(
-                                formerOwner == null
-                                        ? "CREATE ROLE " + role + ROLE_OPTIONS
-                                        : "ALTER ROLE " + quote(formerOwner) + " RENAME TO " + role);
-                        changes.addAll(grants);
-                    }
-                    case DIFFERENT -> {
-                        changes.add("ALTER ROLE " + role + ROLE_OPTIONS + " VALID UNTIL 'infinity'");
-                        changes.addAll(grants);
-                    }
-                    case HOLDS -> {}
+                String currentName = row.getString("datname");
+                Optional<String> owner = Optional.ofNullable(row.getString("owner"));
+                Found role = found(row, "role_holds");
+                // The statements for the settings name the database as it is called before the renaming.
+                List<String> changes = new ArrayList<>(LockoutSettings.resets(connection, currentName, roleName));
+                changes.addAll(roleChanges(role, quote(roleName), owner));
+                if (role == Found.MISSING && owner.isEmpty() && locale.isPresent()) {
+                    changes.addAll(localeChanges(locale.get()));
                 }
-                switch (found(row, 2)) {
-                    case MISSING -> {
-                        if (!row.getBoolean(3)) {
-                            throw new SQLException("the user's database is missing: database=" + databaseName);
-                        }
-                        changes.add("ALTER DATABASE " + BaseImages.USER_DATABASE + " RENAME TO " + database);
-                        changes.add("ALTER DATABASE " + database + " OWNER TO " + role);
-                    }
-                    case DIFFERENT -> {
-                        changes.add("ALTER DATABASE " + database
-                                + " ALLOW_CONNECTIONS true IS_TEMPLATE false CONNECTION LIMIT -1");
-                        changes.add("ALTER DATABASE " + database + " OWNER TO " + role);
-                        changes.add("GRANT CONNECT ON DATABASE " + database + " TO " + role);
-                    }
-                    case HOLDS -> {}
+                if (!currentName.equals(databaseName)) {
+                    changes.add(TenantDatabase.rename(databaseName));
                 }
-                if (found(row, 2) != Found.MISSING) {
-                    changes.addAll(LockoutSettings.resets(connection, databaseName, roleName));
+                if (!row.getBoolean("database_holds")) {
+                    changes.addAll(databaseChanges(quote(databaseName), quote(roleName), owner.isPresent()));
                 }
                 return changes;
             }
         }
     }
 
-    private static Found found(ResultSet row, int column) throws SQLException {
+    /** @param owner the role that owns the database, unless that is still the superuser */
+    private static List<String> roleChanges(Found found, String role, Optional<String> owner) {
+        if (found == Found.HOLDS) {
+            return List.of();
+        }
+        return List.of(
+                found == Found.DIFFERENT
+                        ? "ALTER ROLE " + role + ROLE_OPTIONS + " VALID UNTIL 'infinity'"
+                        // An adopted timeline can have another tenant's role. Renaming it keeps all that it owns.
+                        : owner.map(former -> "ALTER ROLE " + quote(former) + " RENAME TO " + role)
+                                .orElse("CREATE ROLE " + role + ROLE_OPTIONS),
+                "GRANT " + MONITOR + " TO " + role + " WITH ADMIN TRUE",
+                "GRANT " + String.join(", ", TO_GIVE) + " TO " + role + " WITH ADMIN TRUE, INHERIT FALSE",
+                "GRANT " + SUBSCRIBE + " TO " + role,
+                "GRANT SET ON PARAMETER " + SLOW_STATEMENTS + " TO " + role,
+                "GRANT SET ON PARAMETER " + REPLICATION_ROLE + " TO " + role + " WITH GRANT OPTION");
+    }
+
+    /**
+     * A session keeps the collation that it found at its login, and an index the one that it was built with. So these
+     * statements run only in the transaction that creates the owner role, before which neither can exist.
+     */
+    private static List<String> localeChanges(String locale) {
+        return List.of(
+                TenantDatabase.update("datlocprovider = 'i', datlocale = " + TenantDatabase.literal(locale)),
+                TenantDatabase.REFRESH_COLLATION);
+    }
+
+    private static List<String> databaseChanges(String database, String role, boolean hadOwner) {
+        String setOwner = "ALTER DATABASE " + database + " OWNER TO " + role;
+        if (!hadOwner) {
+            return List.of(setOwner);
+        }
+        return List.of(
+                "ALTER DATABASE " + database + " ALLOW_CONNECTIONS true IS_TEMPLATE false CONNECTION LIMIT -1",
+                setOwner,
+                "GRANT CONNECT ON DATABASE " + database + " TO " + role);
+    }
+
+    private static Found found(ResultSet row, String column) throws SQLException {
         boolean holds = row.getBoolean(column);
         if (row.wasNull()) {
             return Found.MISSING;

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.image.ImageKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,11 @@ final class OwnerLibrary {
             FROM pg_event_trigger WHERE evtevent = 'login' AND evtenabled <> 'D'""";
 
     private OwnerLibrary() {}
+
+    /** Returns lines for the postgresql.conf of a server whose timeline has this base image. */
+    static String settings(String image) {
+        return ImageKeys.hasDurableUnloggedTables(image) ? "spg99.durable_unlogged_tables = on\n" : "";
+    }
 
     static boolean saysThatLoginsHaveChanged(String line) {
         return line.endsWith(CHANGED);

@@ -45,23 +45,23 @@ final class ServerConfiguration {
         return preloaded.contains(OwnerExtensions.STATISTICS);
     }
 
-    /** Writes what all servers of a node and a profile have in common. */
-    void write(Path pgdata, Profile profile) throws IOException {
-        write(pgdata, postgresqlConf(profile, preloaded));
+    /** Writes what all servers of a node, a base image and a profile have in common. */
+    void write(Path pgdata, String image, Profile profile) throws IOException {
+        write(pgdata, image, postgresqlConf(profile, preloaded));
     }
 
-    private void write(Path pgdata, String postgresqlConf) throws IOException {
-        put(pgdata, "postgresql.conf", postgresqlConf);
+    private void write(Path pgdata, String image, String postgresqlConf) throws IOException {
+        put(pgdata, "postgresql.conf", postgresqlConf + OwnerLibrary.settings(image));
         put(pgdata, "postgresql.auto.conf", "");
         put(pgdata, "standby.signal", "");
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
     }
 
-    /** Like {@link #write(Path, Profile)}, for a server with logical replication. */
-    void writeLogical(Path pgdata, Profile profile, PostgresBinaries programs) throws IOException {
+    /** Like {@link #write(Path, String, Profile)}, for a server with logical replication. */
+    void writeLogical(Path pgdata, String image, Profile profile, PostgresBinaries programs) throws IOException {
         List<String> libraries =
                 Stream.concat(preloaded.stream(), Stream.of(SlotLibrary.NAME)).toList();
-        write(pgdata, postgresqlConf(profile, libraries) + SlotLibrary.install(programs));
+        write(pgdata, image, postgresqlConf(profile, libraries) + SlotLibrary.install(programs));
     }
 
     /** Writes who may connect to a generation, as whom, and with which limits. */

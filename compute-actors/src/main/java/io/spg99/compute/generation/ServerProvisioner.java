@@ -95,9 +95,9 @@ final class ServerProvisioner implements AutoCloseable {
         if (server.isEmpty()) {
             images.layOut(spec.image(), pgdata);
             if (spec.logical()) {
-                configuration.writeLogical(pgdata, spec.profile(), programs);
+                configuration.writeLogical(pgdata, spec.image(), spec.profile(), programs);
             } else {
-                configuration.write(pgdata, spec.profile());
+                configuration.write(pgdata, spec.image(), spec.profile());
             }
         }
         try {
@@ -123,7 +123,7 @@ final class ServerProvisioner implements AutoCloseable {
 
     private PostgresProcess launchSpare(String image, Path directory) throws IOException {
         images.layOut(image, directory);
-        configuration.write(directory, spareProfile);
+        configuration.write(directory, image, spareProfile);
         return launcher.launchHeld(image, directory, PostgresLog.sink(Map.of()));
     }
 

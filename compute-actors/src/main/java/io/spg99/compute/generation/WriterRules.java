@@ -41,6 +41,7 @@ public final class WriterRules implements OwnerRules {
         new ServerPrograms(standard, images, config.getStringList("spg99.compute.extensions")).of(image);
         return new Limited(
                 name,
+                image,
                 Profile.named(profile, config),
                 MemoryLimit.install(config.getBoolean("spg99.compute.limit-memory"), libraries));
     }
@@ -48,11 +49,13 @@ public final class WriterRules implements OwnerRules {
     private final class Limited implements OwnerRules.Server {
 
         private final String name;
+        private final String image;
         private final Profile profile;
         private final MemoryLimit memory;
 
-        Limited(String name, Profile profile, MemoryLimit memory) {
+        Limited(String name, String image, Profile profile, MemoryLimit memory) {
             this.name = name;
+            this.image = image;
             this.profile = profile;
             this.memory = memory;
         }
@@ -66,7 +69,8 @@ public final class WriterRules implements OwnerRules {
                     .flatMap(Optional::stream)
                     .map(ServerConfiguration::listItem)
                     .collect(Collectors.joining(", "));
-            return """
+            return OwnerLibrary.settings(image)
+                    + """
                     shared_preload_libraries = %s
                     shared_buffers = %dMB
                     work_mem = %dMB
@@ -76,11 +80,11 @@ public final class WriterRules implements OwnerRules {
                     timezone = 'UTC'
                     default_text_search_config = 'pg_catalog.english'
                     """.formatted(
-                            ServerConfiguration.quoteValue(preloaded),
-                            profile.sharedBuffersMb(),
-                            profile.workMemMb(),
-                            profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
-                            memory.setting(profile));
+                                    ServerConfiguration.quoteValue(preloaded),
+                                    profile.sharedBuffersMb(),
+                                    profile.workMemMb(),
+                                    profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
+                                    memory.setting(profile));
         }
 
         @Override
@@ -91,10 +95,11 @@ public final class WriterRules implements OwnerRules {
         }
 
         @Override
-        public void apply(long postmaster, Path socket, String database, String role) throws SQLException {
+        public void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
+                throws SQLException {
             groups.ifPresent(all -> all.limit(name, profile, postmaster));
             try (Connection agent = AgentSession.open(socket)) {
-                ManagedConfiguration.apply(agent, database, role);
+                ManagedConfiguration.apply(agent, database, role, locale);
             }
         }
 

@@ -74,8 +74,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BaseImages.class);
 
-    /** Changes whenever the making of the image changes. */
-    private static final int RECIPE = 7;
+    /** Rises when the making of the image changes, or when new databases get a default that older ones must not get. */
+    private static final int RECIPE = 8;
 
     /** Spare copies per image, 15 MB each; a start that finds none does with a {@link ThinImage}, or copies for itself. */
     private static final int SPARES = 3;

@@ -19,8 +19,20 @@ public final class ImageKeys {
     private static final String CREATED = "-of-";
     private static final String MOVED = "-on-";
     private static final Pattern BUILD = Pattern.compile(".*-(?:of|on)-(.+)");
+    private static final Pattern RECIPE = Pattern.compile("-C\\.UTF-8-(\\d+)");
+
+    private static final int FIRST_RECIPE_WITH_DURABLE_UNLOGGED_TABLES = 8;
 
     private ImageKeys() {}
+
+    /**
+     * Whether the timelines on this image log their unlogged tables by default. The key records this, so that no dump
+     * or catalog shows it, and branches and restores keep it.
+     */
+    public static boolean hasDurableUnloggedTables(String image) {
+        Matcher recipe = RECIPE.matcher(image);
+        return recipe.find() && Integer.parseInt(recipe.group(1)) >= FIRST_RECIPE_WITH_DURABLE_UNLOGGED_TABLES;
+    }
 
     /** Returns the name of the build, or empty for the standard one. */
     public static Optional<String> buildOf(String image) {

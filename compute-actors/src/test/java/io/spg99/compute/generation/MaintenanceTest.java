@@ -107,6 +107,7 @@ class MaintenanceTest {
         write("""
                 ALTER DATABASE app SET vacuum_freeze_table_age = 10000;
                 CREATE TABLE never_changed WITH (autovacuum_enabled = off) AS SELECT repeat('x', 1000000) AS toasted;
+                SET spg99.durable_unlogged_tables = off;
                 CREATE UNLOGGED TABLE scratch (n int)""");
         for (int round = 0; round < Rounds.of(2, 50); round++) {
             // Each block with an exception handler takes a transaction ID when it writes.

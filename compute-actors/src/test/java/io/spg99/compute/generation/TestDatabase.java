@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.compute.testing.TestSafekeeper;
@@ -43,7 +44,7 @@ final class TestDatabase {
     final String image;
     final TimelineBase base;
     final Path run;
-    final String name;
+    String name;
     final String role;
     final List<TestSafekeeper> safekeepers = new ArrayList<>();
     WalHistory history;
@@ -54,6 +55,7 @@ final class TestDatabase {
     ComputeSettings settings = ComputeSettings.defaults();
     Profile profile = Profile.L1;
     boolean logical;
+    Optional<String> locale = Optional.empty();
     /** Version of the managed configuration that the next generation is told of. */
     int known;
 
@@ -108,7 +110,9 @@ final class TestDatabase {
                     Optional.empty(),
                     0,
                     Optional.empty(),
-                    logical);
+                    logical,
+                    WriteLimits.NONE,
+                    locale);
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }

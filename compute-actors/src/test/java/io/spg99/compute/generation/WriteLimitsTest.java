@@ -99,7 +99,7 @@ class WriteLimitsTest {
                 "INSERT INTO t SELECT n, repeat('x', 200) FROM generate_series(1, 100000) n",
                 COPY,
                 "CREATE INDEX ON t (body, id)",
-                "CREATE UNLOGGED TABLE copied AS TABLE t",
+                "SET LOCAL spg99.durable_unlogged_tables = off; CREATE UNLOGGED TABLE copied AS TABLE t",
                 "UPDATE t SET id = id + 1"
             })
     void givenAStorageLimit_thenALongWriteFailsBeforeTheFilesExceedIt(String sql) throws Exception {

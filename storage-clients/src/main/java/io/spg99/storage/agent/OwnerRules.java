@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
 
 /** Gives a private server the rights and limits that the owner of a database has in a writer. All methods block. */
 public interface OwnerRules {
@@ -20,8 +21,18 @@ public interface OwnerRules {
         /** Returns a copy of the server's environment with what the rules need. */
         Map<String, String> environment(Map<String, String> base, Path pgdata) throws IOException;
 
-        /** Limits the sessions that begin from now on, and makes {@code role} the owner, as a wake does. */
-        void apply(long postmaster, Path socket, String database, String role) throws SQLException;
+        /**
+         * Limits the sessions that begin from now on, and makes {@code role} the owner, as a wake does.
+         *
+         * @param locale the ICU locale that the database gets if no writer has run on it yet
+         */
+        void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
+                throws SQLException;
+
+        /** A released method, from before {@code locale} was added. */
+        default void apply(long postmaster, Path socket, String database, String role) throws SQLException {
+            apply(postmaster, socket, database, role, Optional.empty());
+        }
 
         @Override
         void close();

@@ -101,8 +101,15 @@ public record SealRequest(
     /**
      * @param role the owner of the database, who runs the scripts
      * @param profile the name of the profile whose limits apply to them
+     * @param locale the database's ICU locale, which a source that never had a writer still lacks
      */
-    public record Prepare(Preparation steps, String role, String profile) {}
+    public record Prepare(Preparation steps, String role, String profile, Optional<String> locale) {
+
+        /** A released constructor, from before {@code locale} was added. */
+        public Prepare(Preparation steps, String role, String profile) {
+            this(steps, role, profile, Optional.empty());
+        }
+    }
 
     /** What happens to the things that must not exist twice. */
     public enum Contents {

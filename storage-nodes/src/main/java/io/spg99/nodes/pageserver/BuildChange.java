@@ -4,6 +4,7 @@ import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
@@ -92,7 +93,7 @@ final class BuildChange {
         try {
             String database;
             try (Connection agent = AgentSession.open(socket, limit)) {
-                database = column(agent, SealStatements.DATABASE).getFirst();
+                database = column(agent, TenantDatabase.NAME).getFirst();
                 refuseIfAny(
                         column(agent, PREPARED),
                         "prepared transactions would block the rebuilding of indexes (%s): end them first");
@@ -132,6 +133,7 @@ final class BuildChange {
         }
         indexes.addAll(column(tenant, ClassPathText.read(BuildChange.class, "icu-indexes.sql")));
         execute(tenant, REFRESH_COLLATIONS);
+        execute(tenant, TenantDatabase.REFRESH_COLLATION);
         for (String index : indexes) {
             // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
             execute(tenant, "REINDEX INDEX " + index);

@@ -5,6 +5,7 @@ import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.SealRequest.Contents;
@@ -32,9 +33,6 @@ final class SealStatements {
     private static final String OPTIONS = "-c lock_timeout=1s";
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared, gid";
-
-    /** The base image creates the tenant's database first. */
-    static final String DATABASE = "SELECT datname FROM pg_database ORDER BY oid LIMIT 1";
 
     private static final String LOGINS = RoleLogin.SELECT + "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
 
@@ -70,7 +68,7 @@ final class SealStatements {
     /** Gives the tenant's database its name, and returns what is kept. Blocks. */
     Kept run(String name, Contents contents) throws IOException {
         try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
-            String database = column(agent, DATABASE).getFirst();
+            String database = column(agent, TenantDatabase.NAME).getFirst();
             List<String> prepared = column(agent, PREPARED);
             boolean keepsPrepared = !contents.isBranch();
             // This comes first, because they may have locked the rows of the database and of roles.
@@ -78,11 +76,7 @@ final class SealStatements {
                 rollBack(database, prepared);
             }
             if (!database.equals(name)) {
-                PGConnection quoting = agent.unwrap(PGConnection.class);
-                execute(
-                        agent,
-                        "ALTER DATABASE " + quoting.escapeIdentifier(database) + " RENAME TO "
-                                + quoting.escapeIdentifier(name));
+                execute(agent, TenantDatabase.rename(name));
             }
             if (contents == Contents.BRANCH) {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");

@@ -96,6 +96,7 @@ class SealerTest {
                     "CREATE TABLE big WITH (autovacuum_enabled = off)"
                             + " AS SELECT i, md5(i::text) FROM generate_series(1, 40000) i",
                     "CREATE INDEX ON big (md5)",
+                    "SET spg99.durable_unlogged_tables = off",
                     "CREATE UNLOGGED TABLE scratch (id int PRIMARY KEY)",
                     "CREATE SEQUENCE numbers",
                     "CREATE ROLE reader LOGIN PASSWORD 'secret'",

@@ -87,6 +87,7 @@ final class Workload {
                 "CREATE TABLE parts (id int, v text) PARTITION BY RANGE (id)",
                 "CREATE TABLE parts1 PARTITION OF parts FOR VALUES FROM (0) TO (5000)",
                 "CREATE TABLE parts2 PARTITION OF parts FOR VALUES FROM (5000) TO (1000000)",
+                "SET spg99.durable_unlogged_tables = off",
                 "CREATE UNLOGGED TABLE volatile (id int PRIMARY KEY, v text)",
                 "CREATE SEQUENCE numbers",
                 // Only for transactions that are prepared: nothing else waits for their locks.

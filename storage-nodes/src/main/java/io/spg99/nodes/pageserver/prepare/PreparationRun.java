@@ -84,7 +84,7 @@ public final class PreparationRun {
         long began = System.nanoTime();
         FileStore disk = Files.getFileStore(pgdata);
         Future<?> work = Blocking.run(threads, () -> {
-            rules.apply(postmaster, socket, database, request.role());
+            rules.apply(postmaster, socket, database, request.role(), request.locale());
             try (PrivateDatabase opened = new PrivateDatabase(socket, database)) {
                 new PreparationSteps(opened, request.role()).run(request.steps());
             }

@@ -10,6 +10,8 @@ import io.spg99.cluster.doctor.Finding.Status;
 import io.spg99.cluster.machine.Network;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.site.DoctorTarget;
+import io.spg99.storage.postgres.AddedBuild;
+import io.spg99.storage.postgres.BuildDirectories;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,6 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -103,6 +106,25 @@ class DoctorTest {
                 Status.WARNING,
                 "port 20999",
                 "spg99.compute.ports");
+    }
+
+    @Test
+    void givenAnAddedBuild_whenItIsOlderThanTheBundleOrBroken_thenItIsNamed() throws IOException {
+        Path builds = Files.createDirectories(directory.resolve("builds"));
+        BuildCheck check = new BuildCheck(node("compute", ""), new BuildDirectories(List.of(builds)));
+        AddedBuild added = new AddedBuild("17-icu78-lz4", "17.9", Path.of("/opt/postgres"), Set.of());
+
+        assertFinds(
+                List.of(check.compare(added, "17.11")),
+                Status.WARNING,
+                "17-icu78-lz4 in /opt/postgres is PostgreSQL 17.9, which is older than the bundled 17.11",
+                "package manager");
+        assertEquals(Status.OK, check.compare(added, "17.9").status());
+
+        Files.createDirectory(builds.resolve(BuildDirectories.CLIENT + 18));
+        assertEquals(List.of(), check.run());
+        Files.createDirectory(builds.resolve("emptied"));
+        assertFinds(check.run(), Status.WARNING, "there is no PostgreSQL 17", "repair");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.spg99.cluster.doctor;
 
 import io.spg99.cluster.input.UserError;
+import io.spg99.storage.postgres.BuildDirectories;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ public final class Doctor {
         checks.add(new BucketCheck(target, true, clock));
         checks.add(new DiskCheck(target));
         checks.add(new CgroupCheck(target));
+        checks.add(new BuildCheck(target, BuildDirectories.ofThisProcess()));
         checks.add(new CertificateCheck(target, clock));
         return run(checks, LIMIT);
     }

@@ -127,13 +127,52 @@ public final class DatabaseRows implements DatabaseCatalog {
                         return Done.getInstance();
                     } catch (SQLException e) {
                         if (Sql.isDuplicate(e)) {
-                            throw new CatalogConflict("a database named \"" + spec.name()
-                                    + "\" already exists in this tenant: choose another name");
+                            throw nameTaken(spec.name());
                         }
                         throw e;
                     }
                 })
                 .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    public static CatalogConflict nameTaken(String name) {
+        return new CatalogConflict(
+                "a database named \"" + name + "\" already exists in this tenant: choose another name");
+    }
+
+    /**
+     * Gives a database the name {@code to}, and frees {@code from}. Its actor must be told next; until its view has the
+     * new name, the {@link Reconciler} does that too. Fails with {@link CatalogConflict} if the name is taken, or if the
+     * database has neither name.
+     */
+    public CompletionStage<Done> rename(String databaseId, String from, String to) {
+        return sql.<Done>transaction(connection -> {
+                    try (PreparedStatement update = connection.prepareStatement("""
+                            UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
+                            WHERE id = ? AND name IN (?, ?)""")) {
+                        update.setString(1, to);
+                        update.setString(2, to);
+                        update.setString(3, databaseId);
+                        update.setString(4, from);
+                        update.setString(5, to);
+                        if (update.executeUpdate() == 0) {
+                            throw new CatalogConflict("another request has renamed or deleted \"" + from + "\"");
+                        }
+                    } catch (SQLException e) {
+                        if (Sql.isDuplicate(e)) {
+                            throw nameTaken(to);
+                        }
+                        throw e;
+                    }
+                    UsageRows.rename(connection, databaseId, to);
+                    return Done.getInstance();
+                })
+                .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    /** Completes when every Gateway checks logins against what the catalog had before this call. */
+    public CompletionStage<Done> knownToAllGateways() {
+        return logins.expiredEverywhere();
     }
 
     /** Oldest first. */
@@ -240,6 +279,8 @@ public final class DatabaseRows implements DatabaseCatalog {
                         SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
                         UNION ALL
                         SELECT id FROM catalog.database WHERE view ->> 'history_retention' IS NULL
+                        UNION ALL
+                        SELECT id FROM catalog.database WHERE view ->> 'name' <> name
                         UNION ALL
                         SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
                         WHERE going.deleting)

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.DatabaseView;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
- * It also starts the databases that have an enabled subscription.
+ * It also completes renames, and starts the databases that have an enabled subscription.
  */
 public final class Reconciler {
 
@@ -111,6 +112,11 @@ public final class Reconciler {
         String id = row.spec().databaseId();
         if (row.deleting()) {
             return databases.delete(id, true).thenCompose(reply -> removeIfGone(row, reply));
+        }
+        String name = row.spec().name();
+        String actorsName = row.view().map(DatabaseView::name).orElse(name);
+        if (!actorsName.equals(name)) {
+            return databases.rename(id, actorsName, name).thenCompose(reply -> removeIfGone(row, reply));
         }
         if (row.state().equals(Lifecycle.CREATING.word())) {
             return databases.create(row.spec()).thenAccept(reply -> {});

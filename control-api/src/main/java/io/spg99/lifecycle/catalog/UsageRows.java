@@ -90,6 +90,16 @@ public final class UsageRows {
         }
     }
 
+    /** Reports show all usage of a database under its latest name. */
+    static void rename(Connection connection, String databaseId, String name) throws SQLException {
+        try (PreparedStatement update =
+                connection.prepareStatement("UPDATE catalog.metered SET name = ? WHERE id = ?")) {
+            update.setString(1, name);
+            update.setString(2, databaseId);
+            update.executeUpdate();
+        }
+    }
+
     /** A database is gone: it stores nothing any more. */
     static void end(Connection connection, String databaseId, Instant now) throws SQLException {
         try (PreparedStatement update =

@@ -11,3 +11,5 @@ CREATE INDEX IF NOT EXISTS login_range ON catalog.login (database_id, role COLLA
 CREATE INDEX IF NOT EXISTS database_history_due ON catalog.database ((view ->> 'history_due_at'))
     WHERE view ->> 'history_due_at' IS NOT NULL;
 CREATE INDEX IF NOT EXISTS database_history_unknown ON catalog.database (id) WHERE view ->> 'history_retention' IS NULL;
+-- Databases whose actor does not know its new name yet.
+CREATE INDEX IF NOT EXISTS database_renamed ON catalog.database (id) WHERE view ->> 'name' <> name;

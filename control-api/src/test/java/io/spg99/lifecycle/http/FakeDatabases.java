@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Databases that change state at once; some names have a fate of their own. */
 final class FakeDatabases implements Databases, Histories {
@@ -62,6 +63,9 @@ final class FakeDatabases implements Databases, Histories {
 
     /** What each database was last restored from, by its id. */
     final Map<String, Copy> restored = new ConcurrentHashMap<>();
+
+    /** How many of the next renames are answered with Unavailable. */
+    final AtomicInteger postponedRenames = new AtomicInteger();
 
     private static CompletionStage<DatabaseReply> done(DatabaseReply reply) {
         return CompletableFuture.completedStage(reply);
@@ -188,6 +192,13 @@ final class FakeDatabases implements Databases, Histories {
                                 .with(tunables)
                                 .withSize(size.orElse(database.spec().size())),
                         database.state()));
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> rename(String databaseId, String from, String to) {
+        return postponedRenames.getAndUpdate(left -> Math.max(0, left - 1)) > 0
+                ? done(new DatabaseReply.Unavailable("the database is changing its writer"))
+                : to(new Known(spec(databaseId).withName(to), "stopped"));
     }
 
     @Override

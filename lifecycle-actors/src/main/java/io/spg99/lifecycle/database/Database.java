@@ -78,6 +78,7 @@ import io.spg99.lifecycle.database.writer.Boot;
 import io.spg99.lifecycle.database.writer.Failover;
 import io.spg99.lifecycle.database.writer.Passivation;
 import io.spg99.lifecycle.database.writer.Reconfiguration;
+import io.spg99.lifecycle.database.writer.Renaming;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.database.writer.Waking;
 import io.spg99.lifecycle.model.Base;
@@ -198,6 +199,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
+    /** See {@link Databases#rename}. */
+    public record Rename(String from, String to, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
+
     /** Gives the next writer another profile, and replaces one that runs by a handoff; answered at once. */
     public record Scale(Profile profile, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
@@ -286,6 +291,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Creation creation;
     private Removal removal;
     private Reconfiguration reconfiguration;
+    private Renaming renaming;
     private ComputeEventHandler computeEvents;
     private StorageEventHandler storageEvents;
     private Restoration restoration;
@@ -431,6 +437,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         waking = new Waking(
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
+        renaming = new Renaming(actor, stopping, status);
         computeEvents = new ComputeEventHandler(
                 actor,
                 computes,
@@ -567,6 +574,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Start start -> answer(start.replyTo(), new DatabaseReply.NotFound());
             case Stop stop -> answer(stop.replyTo(), new DatabaseReply.NotFound());
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
+            case Rename rename -> answer(rename.replyTo(), new DatabaseReply.NotFound());
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
             case Locate locate -> answer(locate.replyTo(), new HistoryReply.NotFound());
             case Points points -> answer(points.replyTo(), new HistoryReply.NotFound());
@@ -611,6 +619,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Start start -> perform(database, waking.onStart(database, start.subscribed(), start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
             case Change change -> perform(database, reconfiguration.onChange(database, change));
+            case Rename rename -> perform(database, renaming.onRename(database, rename));
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));
             case Delete delete -> perform(database, removal.onDelete(database, delete));
             case Locate locate -> runNow(() -> questions.onLocate(database, locate));

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CooldownEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseRenamed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
@@ -76,7 +77,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
     /**
      * A database that exists.
      *
-     * @param spec as created, with the current tunables and timeline
+     * @param spec as created, with the current name, tunables and timeline
      * @param base empty until it is created; only a restore changes it afterwards
      * @param generation the last one started; never decreases
      * @param writer present in READY and STOPPING
@@ -197,6 +198,14 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return with(draft -> {
                 draft.spec = spec.with(tunables);
                 draft.configured = mayHaveSlots ? 0 : configured;
+            });
+        }
+
+        /** Only the managed configuration renames PostgreSQL's database, so the next writer must apply it. */
+        private Existing renamed(String name) {
+            return with(draft -> {
+                draft.spec = spec.withName(name);
+                draft.configured = 0;
             });
         }
 
@@ -434,6 +443,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case BaseMade e -> database.withBase(e);
             case TimelineCreated e -> database;
             case TunablesChanged e -> database.tuned(e.tunables());
+            case DatabaseRenamed e -> database.renamed(e.name());
             case GenerationStarting e -> database.starting(e.generation());
             case ProfileChosen e -> database.chosen(e.profile(), e.reason());
             case SizeChanged e ->

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Port: the Database actors of the cluster, by id. A stage fails if the actor cannot be reached in time. */
@@ -32,6 +33,16 @@ public interface Databases {
 
     /** @param size empty to leave it as it is */
     CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size);
+
+    /**
+     * Stops the writer and the replicas, and persists the name {@code to}, which the catalog must have already.
+     * Repeating it is harmless.
+     *
+     * @param from the current name, so that a late request does not undo a later rename
+     */
+    default CompletionStage<DatabaseReply> rename(String databaseId, String from, String to) {
+        return CompletableFuture.completedStage(new DatabaseReply.Conflict("these databases cannot be renamed"));
+    }
 
     CompletionStage<DatabaseReply> scale(String databaseId, Profile profile);
 

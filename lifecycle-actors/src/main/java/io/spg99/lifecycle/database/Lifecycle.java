@@ -6,6 +6,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CooldownEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseRenamed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
@@ -72,6 +73,7 @@ public enum Lifecycle {
             new Row(CREATING, BaseMade.class, CREATING),
             new Row(CREATING, TimelineCreated.class, STOPPED),
             new Row(CREATING, TunablesChanged.class, CREATING),
+            new Row(CREATING, DatabaseRenamed.class, CREATING),
             new Row(CREATING, ProfileChosen.class, CREATING),
             new Row(CREATING, SizeChanged.class, CREATING),
             new Row(CREATING, TimelineBegun.class, CREATING),
@@ -81,6 +83,7 @@ public enum Lifecycle {
             new Row(CREATING, DeletionStarted.class, DELETING),
             new Row(STOPPED, GenerationStarting.class, BOOTING),
             new Row(STOPPED, TunablesChanged.class, STOPPED),
+            new Row(STOPPED, DatabaseRenamed.class, STOPPED),
             new Row(STOPPED, ProfileChosen.class, STOPPED),
             new Row(STOPPED, SizeChanged.class, STOPPED),
             new Row(STOPPED, TimelineMeasured.class, STOPPED),
@@ -131,6 +134,7 @@ public enum Lifecycle {
             new Row(READY, DeletionStarted.class, DELETING),
             new Row(STOPPING, GenerationEnded.class, STOPPED),
             new Row(STOPPING, TunablesChanged.class, STOPPING),
+            new Row(STOPPING, DatabaseRenamed.class, STOPPING),
             new Row(STOPPING, ProfileChosen.class, STOPPING),
             new Row(STOPPING, SizeChanged.class, STOPPING),
             new Row(STOPPING, RestoreStarted.class, STOPPING),
@@ -141,6 +145,7 @@ public enum Lifecycle {
             new Row(STOPPING, DeletionStarted.class, DELETING),
             new Row(ERROR, GenerationStarting.class, BOOTING),
             new Row(ERROR, TunablesChanged.class, ERROR),
+            new Row(ERROR, DatabaseRenamed.class, ERROR),
             new Row(ERROR, ProfileChosen.class, ERROR),
             new Row(ERROR, SizeChanged.class, ERROR),
             new Row(ERROR, TimelineMeasured.class, ERROR),

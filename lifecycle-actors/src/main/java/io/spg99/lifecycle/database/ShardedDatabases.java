@@ -154,6 +154,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> rename(String databaseId, String from, String to) {
+        return ask(databaseId, replyTo -> new Database.Rename(from, to, replyTo), askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> scale(String databaseId, Profile profile) {
         return ask(databaseId, replyTo -> new Database.Scale(profile, replyTo), askTimeout);
     }

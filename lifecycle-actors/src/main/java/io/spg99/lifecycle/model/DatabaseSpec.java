@@ -43,6 +43,10 @@ public record DatabaseSpec(
         return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, changed, tunables, from);
     }
 
+    public DatabaseSpec withName(String changed) {
+        return new DatabaseSpec(databaseId, changed, tenantId, tenant, roleName, size, timelineId, tunables, from);
+    }
+
     public TimelineId timeline() {
         return new TimelineId(timelineId);
     }

@@ -589,6 +589,57 @@ class DatabaseTest {
     }
 
     @Test
+    void givenAWriter_whenRenamed_thenItStopsAndTheNextOneIsConfiguredWithTheNewName() {
+        world.create();
+        world.wake(2);
+        world.database.tell(new Database.Rename("app", "shop", world.replies.getRef()));
+        assertEquals("shop", world.accepted().name());
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.demand();
+        world.ended(2, "stopped");
+        world.expectRelease(2);
+        world.boot(3);
+        assertEquals("shop", world.started.getLast().databaseName());
+        assertEquals(0, world.started.getLast().configured());
+    }
+
+    @Test
+    void givenARenamedDatabase_whenARenameIsRepeatedOrLate_thenItKeepsItsName() {
+        world.create();
+        world.database.tell(new Database.Rename("app", "shop", world.replies.getRef()));
+        world.accepted();
+        world.restart();
+        world.database.tell(new Database.Rename("app", "shop", world.replies.getRef()));
+        assertEquals("shop", world.accepted().name());
+        world.database.tell(new Database.Rename("first", "app", world.replies.getRef()));
+        world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        assertEquals(
+                1,
+                kinds(world.written()).stream()
+                        .filter("DatabaseRenamed"::equals)
+                        .count());
+    }
+
+    @Test
+    void givenAStart_whenRenamed_thenItIsCancelled() {
+        world.create();
+        world.demand();
+        world.expectPrepare(2);
+        world.database.tell(new Database.Rename("app", "shop", world.replies.getRef()));
+        assertEquals("stopping", world.accepted().state());
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+    }
+
+    @Test
+    void givenClientsOfAWriterThatIsNotReady_whenRenamed_thenTheCallerMustAskAgain() {
+        world.create();
+        world.letClientsIn(2);
+        world.database.tell(new Database.Rename("app", "shop", world.replies.getRef()));
+        world.replies.expectMessageClass(DatabaseReply.Unavailable.class);
+    }
+
+    @Test
     void givenAStopThatTakesTooLong_whenDeadlinesPass_thenKilledAndThenTheActorIsStopped() {
         world.create();
         world.wake(2);

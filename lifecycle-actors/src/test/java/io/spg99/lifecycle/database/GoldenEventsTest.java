@@ -23,6 +23,9 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.lifecycle.model.StoredSettings;
+import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -125,6 +128,14 @@ class GoldenEventsTest {
     void theLimitsOfADatabaseAreRead() throws Exception {
         Limits limits = new Limits(Optional.of(10_000_000_000L), Optional.of(20_000_000L));
         check(new TunablesChanged(Samples.TUNABLES.with(limits), Samples.AT), ".limits");
+    }
+
+    @Test
+    void theSettingsWithoutAFieldOfTheirOwnAreRead() throws Exception {
+        Tunables sorted = StoredSettings.with(Samples.TUNABLES, DatabaseSetting.LOCALE, "de-DE");
+        Tunables managed = StoredSettings.with(sorted, DatabaseSetting.SQL_MANAGED, "true");
+        Tunables pooled = StoredSettings.with(managed, DatabaseSetting.ROLE_POOL_MODE, "transaction");
+        check(new TunablesChanged(pooled, Samples.AT), ".more");
     }
 
     @Test

@@ -112,6 +112,7 @@ public final class Samples {
             BaseMade.of(new Base("images/17.11/base.tar.zst", BASE), AT),
             new TimelineCreated(AT),
             new TunablesChanged(new Tunables(Duration.ZERO, true, Profile.L1, Profile.L5, PoolMode.TRANSACTION), AT),
+            new DatabaseEvent.DatabaseRenamed("shop", AT),
             new GenerationStarting(2, AT),
             new GenerationReady(2, WRITER, 0, Optional.empty(), AT),
             new GenerationFailed(2, "out of luck", AT),

@@ -32,6 +32,7 @@ import java.util.Optional;
  * RestoreStarted TimelineReplaced TimelineCreated             a restore; a recovery has no RestoreStarted
  *     RestoreFailed, FormerTimelineDeleted
  * RestorePointSet+ RestorePointRemoved FormerTimelineDeleted  a restore point
+ * DatabaseRenamed                                             only while no writer serves or starts
  * TimelineMeasured                                            positions and sizes, for people
  * DeletionStarted  DatabaseDeleted                            the end
  * </pre>
@@ -70,6 +71,9 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record TimelineCreated(Instant at) implements DatabaseEvent {}
 
     record TunablesChanged(Tunables tunables, Instant at) implements DatabaseEvent {}
+
+    /** The next writer gives PostgreSQL's database this name. */
+    record DatabaseRenamed(String name, Instant at) implements DatabaseEvent {}
 
     /** {@code generation} is larger than any before; no Safekeeper was asked for its promise yet. */
     record GenerationStarting(int generation, Instant at) implements DatabaseEvent {}

@@ -124,6 +124,7 @@ public final class ReplicasChild {
     private static boolean endsReplicas(DatabaseEvent event) {
         return event instanceof DatabaseEvent.StoppingStarted
                 || event instanceof DatabaseEvent.WakeFailed
+                || event instanceof DatabaseEvent.DatabaseRenamed
                 || event instanceof DatabaseEvent.TimelineReplaced
                 || event instanceof DatabaseEvent.DeletionStarted;
     }

@@ -159,6 +159,21 @@ public final class Stopping {
         };
     }
 
+    /** Ends the writer or its start, if there is one. Returns empty in the moments in which a stop must wait. */
+    Optional<Step.Go> stopAtOnce(Existing database) {
+        return switch (database.lifecycle()) {
+            case READY ->
+                leaving || database.scaleState().pastTheWriter()
+                        ? Optional.empty()
+                        : Optional.of(stopWriter(database, StopCause.REQUESTED));
+            case BOOTING ->
+                leaving || boot.clientsAreIn()
+                        ? Optional.empty()
+                        : Optional.of(cancelBoot(database, StopCause.REQUESTED));
+            case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Optional.of(Step.NOTHING);
+        };
+    }
+
     // ---- leaving the node ---------------------------------------------------------------------------------------
 
     /** Returns the step that begins to stop the writer, or nothing if there is none and the actor can stop at once. */

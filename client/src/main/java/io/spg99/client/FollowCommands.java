@@ -44,7 +44,7 @@ final class FollowCommands {
         ServerSource server = new ServerSource(endpoint, options, call.caller().environment());
         try (LiveSource source = new LiveSource(server, options, refusal(call, endpoint))) {
             if (call.has("--check")) {
-                ImportCommand.printFindings(call, server.description(), Import.check(source));
+                ImportCommand.printFindings(call, server.description(), ImportCommand.check(call, source));
                 return;
             }
             Import.Result result = source.begin(new ImportApi(call), progress);

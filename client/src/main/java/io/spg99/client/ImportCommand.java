@@ -8,6 +8,7 @@ import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.ServerSource;
 import io.spg99.client.transfer.Source;
 import io.spg99.client.transfer.file.FileSource;
+import io.spg99.settings.DatabaseSetting;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -43,7 +44,7 @@ final class ImportCommand {
         long began = System.nanoTime();
         try (Source source = source(call, from, options)) {
             if (call.has("--check")) {
-                printFindings(call, source.description(), Import.check(source));
+                printFindings(call, source.description(), check(call, source));
                 return;
             }
             Progress progress = progress(call.caller());
@@ -52,6 +53,14 @@ final class ImportCommand {
         } finally {
             clearStatus(call.caller());
         }
+    }
+
+    /** Returns the findings for the database that the call would create. */
+    static List<Finding> check(Call call, Source source) {
+        Json locale = SettingOptions.read(call).get(DatabaseSetting.LOCALE.field());
+        return locale.isNull() || DatabaseSetting.isReset(locale.text())
+                ? Import.check(source)
+                : Import.check(source, locale.text());
     }
 
     private static Source source(Call call, String from, ImportOptions options) {

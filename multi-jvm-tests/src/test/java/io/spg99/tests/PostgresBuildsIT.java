@@ -92,6 +92,7 @@ class PostgresBuildsIT {
         environment = Map.of(BuildDirectories.VARIABLE, builds.toString());
         dev = DevProcess.start(directory.resolve("data"), environment);
         create("{\"name\":\"words\"}");
+        create("{\"name\":\"sorted\",\"locale\":\"en-US\"}");
 
         String said = succeed(environment, "postgres", "add", installed.toString());
 
@@ -158,11 +159,37 @@ class PostgresBuildsIT {
         assertEquals(0, report.path("damage").size(), report::toString);
     }
 
+    @Test
+    void givenALocale_whenTheDatabaseMoves_thenWhatDependsOnItsDefaultCollationFitsTheBuild() throws Exception {
+        sql("sorted", WORDS + """
+                CREATE EXTENSION citext;
+                ALTER TABLE word ADD document jsonb, ADD folded citext;
+                UPDATE word SET document = to_jsonb(plain), folded = plain;
+                CREATE INDEX by_default ON word (plain);
+                CREATE INDEX by_document ON word (document);
+                CREATE INDEX by_folded ON word (folded);
+                CREATE INDEX by_default_predicate ON word (id) WHERE plain < chr(4320);
+                CREATE INDEX by_bytes ON word (plain COLLATE "C")""");
+        String order = "SELECT string_agg(id::text, ' ' ORDER BY plain, id) FROM word";
+        String independent = "SELECT pg_relation_filenode('word_pkey') || ' ' || pg_relation_filenode('by_bytes')";
+        String bundledOrder = sql("sorted", order);
+        String files = sql("sorted", independent);
+
+        move("sorted", added);
+
+        assertFalse(bundledOrder.equals(sql("sorted", order)), "the builds sort differently");
+        assertFitsItsBuild("sorted");
+        assertEquals(files, sql("sorted", independent), "other indexes are not rebuilt");
+    }
+
     private static void assertFitsItsBuild(String database) throws SQLException {
         sql(database, "SELECT bt_index_check(indexrelid, true) FROM pg_index WHERE indrelid = 'word'::regclass");
         assertEquals("0", sql(database, """
                 SELECT count(*) FROM pg_collation
                 WHERE collprovider = 'i' AND collversion <> pg_collation_actual_version(oid)"""));
+        assertEquals("t", sql(database, """
+                SELECT datcollversion = pg_database_collation_actual_version(oid) FROM pg_database
+                WHERE datname = current_database()"""));
     }
 
     /** PostgreSQL 17.10 loses the init fork of a sequence that it has replayed just before a promotion. */
@@ -261,7 +288,10 @@ class PostgresBuildsIT {
     @Test
     void givenANewDatabase_whenItIsBranchedRestoredAndRecovered_thenItKeepsTheAddedBuild() throws Exception {
         assertEquals(
-                added, create("{\"name\":\"search\"}").path("postgres_build").asText());
+                added,
+                create("{\"name\":\"search\",\"locale\":\"en-US\"}")
+                        .path("postgres_build")
+                        .asText());
         sql("search", "CREATE EXTENSION vector; CREATE TABLE item AS SELECT '[3,4]'::vector AS embedding");
         BucketRecovery.branch(dev, "search", "preview");
         assertEquals(
@@ -276,13 +306,16 @@ class PostgresBuildsIT {
         BucketRecovery recovery = new BucketRecovery(data, environment);
         recovery.backUpKeys();
         // The bucket has the catalog with the restore once it has a database that was created later.
-        create("{\"name\":\"last\"}");
+        create("{\"name\":\"last\",\"locale\":\"en-US\"}");
         recovery.awaitCheck("demo/last");
         recovery.destroy(dev);
         recovery.recover("--yes", "--force");
         dev = DevProcess.start(data, environment);
 
         assertHasVectors("search", "preview");
+        for (String database : List.of("search", "preview", "last")) {
+            assertEquals("t", sql(database, "SELECT 'apple' < 'Zebra'"), database + " keeps its locale");
+        }
     }
 
     private static void assertHasVectors(String... databases) throws SQLException {

@@ -3,8 +3,10 @@ package io.spg99.client.transfer;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
+import io.spg99.settings.SortOrder;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The findings that a server and a dump file have in common. Each method returns none if there is nothing to say. */
@@ -32,17 +34,29 @@ public final class Findings {
         };
     }
 
-    /** @param locale of the database's default collation */
-    public static List<Finding> sortOrder(String locale) {
-        return CODE_POINT_ORDER.contains(locale)
-                ? List.of()
-                : List.of(new Finding(
-                        WARNING,
-                        "collation",
-                        "The source sorts text by the locale %s. Here text sorts by code point, so B comes before a."
-                                .formatted(locale),
-                        "Where the order matters, add an ICU collation such as COLLATE \"en-x-icu\" to the column or to"
-                                + " ORDER BY."));
+    /** A released method, from before a new database could have a locale. */
+    public static List<Finding> sortOrder(String source) {
+        return sortOrder(source, SortOrder.CODE_POINTS);
+    }
+
+    /**
+     * @param source the locale of the source's default collation, as its catalog or a dump spells it
+     * @param target the new database's setting {@code locale}
+     */
+    static List<Finding> sortOrder(String source, String target) {
+        Optional<String> same =
+                CODE_POINT_ORDER.contains(source) ? Optional.of(SortOrder.CODE_POINTS) : new SortOrder().parse(source);
+        if (same.equals(Optional.of(target))) {
+            return List.of();
+        }
+        String order =
+                target.equals(SortOrder.CODE_POINTS) ? "code point, so B comes before a" : "the locale " + target;
+        return List.of(new Finding(
+                WARNING,
+                "collation",
+                "The source sorts text by the locale %s. The new database sorts by %s.".formatted(source, order),
+                same.map("To keep the order, import with --locale %s."::formatted)
+                        .orElse("Where the order matters, import with a --locale of the same language.")));
     }
 
     public static List<Finding> tablespaces(Collection<String> names) {

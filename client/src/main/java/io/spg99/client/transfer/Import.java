@@ -19,6 +19,11 @@ public final class Import {
         return sorted(source.check(TargetFacts.assumed()));
     }
 
+    /** The same, for a new database with this setting {@code locale}. */
+    public static List<Finding> check(Source source, String locale) {
+        return sorted(source.check(TargetFacts.assumed(locale)));
+    }
+
     /** Creates the database, fills it, and opens it to applications. */
     public static Result run(Source source, Platform platform, ImportOptions options, Progress progress) {
         requirePossible(source, platform, progress);

@@ -80,6 +80,7 @@ final class SourceCheck {
     private final List<Finding> findings = new ArrayList<>();
     private final List<String> extensions;
     private final List<String> collations;
+    private final String locale;
 
     SourceCheck(Connection source, ImportOptions options, Roles roles) throws SQLException {
         this.source = source;
@@ -87,12 +88,12 @@ final class SourceCheck {
         extensions = Sql.strings(
                 source, "SELECT extname FROM pg_extension WHERE extname <> ALL (?)", options.excludedExtensions());
         collations = inCopiedSchemas(COLLATIONS);
+        locale = Sql.text(source, LOCALE);
         checkExclusions();
         checkObjects();
         checkAccess();
         checkUserSchemas(roles);
         findings.addAll(Findings.encoding(Sql.text(source, "SHOW server_encoding")));
-        findings.addAll(Findings.sortOrder(Sql.text(source, LOCALE)));
         findings.addAll(Findings.tablespaces(Sql.strings(source, TABLESPACES)));
         findings.addAll(Findings.unlogged(relations("c.relpersistence = 'u' AND c.relkind = 'r'")));
         findings.addAll(Findings.replication(Sql.strings(source, REPLICATION)));
@@ -101,6 +102,7 @@ final class SourceCheck {
     List<Finding> findings(TargetFacts target) {
         List<Finding> all = new ArrayList<>(target.extensions(extensions));
         all.addAll(target.collations(collations));
+        all.addAll(target.sortOrder(locale));
         all.addAll(findings);
         return all;
     }

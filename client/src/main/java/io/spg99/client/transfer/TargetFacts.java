@@ -4,6 +4,7 @@ import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
+import io.spg99.settings.SortOrder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The extensions and collations that a new database has. */
+/** The extensions, the collations and the locale that a new database has. */
 public final class TargetFacts {
 
     /** They only connect a database to its provider's platform, and no import copies them. */
@@ -41,16 +42,23 @@ public final class TargetFacts {
     private final boolean known;
     private final Set<String> extensions;
     private final Predicate<String> collations;
+    private final String locale;
 
-    private TargetFacts(boolean known, Set<String> extensions, Predicate<String> collations) {
+    private TargetFacts(boolean known, Set<String> extensions, Predicate<String> collations, String locale) {
         this.known = known;
         this.extensions = extensions;
         this.collations = collations;
+        this.locale = locale;
     }
 
     /** Returns what every build has, for a check that creates no database. */
     public static TargetFacts assumed() {
-        return new TargetFacts(false, CONTRIB, name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"));
+        return assumed(SortOrder.CODE_POINTS);
+    }
+
+    /** The same, for a database with this setting {@code locale}. */
+    public static TargetFacts assumed(String locale) {
+        return new TargetFacts(false, CONTRIB, name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"), locale);
     }
 
     static TargetFacts of(Connection target) throws SQLException {
@@ -60,7 +68,8 @@ public final class TargetFacts {
                 Set.copyOf(Sql.strings(
                         target,
                         "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
-                        ::contains);
+                        ::contains,
+                Sql.text(target, "SELECT datlocale FROM pg_database WHERE datname = current_database()"));
     }
 
     private static Set<String> words(String text) {
@@ -116,6 +125,11 @@ public final class TargetFacts {
                         ? "The new database lacks these collations"
                         : "The import needs these collations, which the platform has only if it has their locale",
                 "At the source, change what uses them to an ICU collation such as \"en-US-x-icu\".");
+    }
+
+    /** @param source the locale of the source's default collation */
+    public List<Finding> sortOrder(String source) {
+        return Findings.sortOrder(source, locale);
     }
 
     private static List<String> only(Collection<String> names, Predicate<String> wanted) {

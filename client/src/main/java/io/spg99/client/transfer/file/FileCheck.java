@@ -116,7 +116,7 @@ final class FileCheck {
                 "Only a superuser can create these objects",
                 "Make a dump without them, or leave their schema out with --exclude-schema."));
         findings.addAll(Findings.encoding(databaseEncoding.orElse(fileEncoding)));
-        locale.ifPresent(name -> findings.addAll(Findings.sortOrder(name)));
+        locale.ifPresent(name -> findings.addAll(target.sortOrder(name)));
         findings.addAll(Findings.tablespaces(tablespaces));
         findings.addAll(Findings.unlogged(unlogged));
         findings.addAll(Findings.replication(replication));

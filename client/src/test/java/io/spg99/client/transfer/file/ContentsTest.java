@@ -79,6 +79,18 @@ class ContentsTest {
     }
 
     @Test
+    void theCheckComparesTheSourcesLocaleWithTheNewDatabases() throws IOException {
+        Contents german = Contents.read(script("CREATE DATABASE shop WITH LOCALE = 'de_DE.UTF-8';", ALL), ALL);
+        Contents plain = Contents.read(script("CREATE DATABASE shop WITH LOCALE = 'C';", ALL), ALL);
+
+        assertEquals(List.of(), german.findings(TargetFacts.assumed("de-DE")));
+        assertEquals(List.of(), plain.findings(TargetFacts.assumed()));
+        assertEquals(
+                "To keep the order, import with --locale C.UTF-8.",
+                plain.findings(TargetFacts.assumed("de-DE")).getFirst().advice());
+    }
+
+    @Test
     void theCheckNamesWhatWillNotCarryOver() throws IOException {
         String findings = findings("""
                 -- Dumped from database version 18.1
@@ -97,6 +109,7 @@ class ContentsTest {
                 "PostgreSQL 18",
                 "encoding LATIN1",
                 "locale de_DE",
+                "--locale de-DE",
                 "tablespaces: quick, slow.",
                 "blocker (extension): These extensions do not work here: timescaledb.",
                 "blocker (object): Only a superuser can create these objects: function public.fast.",

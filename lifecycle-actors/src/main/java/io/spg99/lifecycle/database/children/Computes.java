@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.model.Limits;
 import java.time.Duration;
 import java.time.Instant;
@@ -225,7 +226,8 @@ public final class Computes {
                 database.nextGeneration() - 1,
                 Optional.of(spec.tenant()),
                 spec.tunables().readers().logicalReplication(),
-                writeLimits(spec.tunables().limits()));
+                writeLimits(spec.tunables().limits()),
+                IcuLocale.of(spec));
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
         return spawn(generation, actor.services().generation().apply(start, events));

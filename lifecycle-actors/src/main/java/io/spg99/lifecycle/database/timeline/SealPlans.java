@@ -11,6 +11,7 @@ import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
@@ -107,7 +108,8 @@ public final class SealPlans {
                 .map(steps -> new SealRequest.Prepare(
                         steps,
                         database.spec().roleName(),
-                        database.spec().size().name()));
+                        database.spec().size().name(),
+                        IcuLocale.of(database.spec())));
         return new SealRequest(
                 timeline,
                 base.image(),

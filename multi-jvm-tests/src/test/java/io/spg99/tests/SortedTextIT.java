@@ -1,0 +1,110 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A database with a locale has its order in every server and every copy. PostgresBuildsIT moves and recovers one. */
+@Slow
+@ExtendWith(SharedDev.class)
+class SortedTextIT {
+
+    private static final String WORDS = "CREATE TABLE word (name text PRIMARY KEY);"
+            + " INSERT INTO word VALUES ('Zebra'), ('banana'), ('Éclair'), ('apple')";
+
+    private final DevProcess dev;
+    private final Cli cli;
+    private final ScratchDatabases databases;
+
+    SortedTextIT(DevProcess dev) throws IOException {
+        this.dev = dev;
+        this.cli = new Cli(dev);
+        this.databases = new ScratchDatabases(dev);
+    }
+
+    @AfterEach
+    void deleteDatabases() {
+        databases.close();
+        cli.delete("sorted_import");
+    }
+
+    private void assertSorted(String database, String table) throws SQLException {
+        assertEquals(
+                "apple,banana,Éclair,Zebra",
+                databases.query(database, "SELECT name FROM " + table + " ORDER BY name"),
+                database);
+    }
+
+    @Test
+    void givenAParentThatNeverWoke_whenItIsBranched_thenTheBranchesAndTheirScriptsHaveItsLocale() throws Exception {
+        databases.add("sorted_parent", "{\"locale\":\"en_US.UTF-8\"}");
+        databases.branch("sorted_parent", "sorted_branch");
+        databases.add(
+                "sorted_seeded",
+                PreparedBranches.json(Map.of("from", Map.of("database", "sorted_parent", "prepare", WORDS))));
+
+        for (String database : List.of("sorted_branch", "sorted_parent")) {
+            databases.execute(database, WORDS);
+            assertSorted(database, "word");
+        }
+        assertSorted("sorted_seeded", "word");
+        databases.execute("sorted_seeded", "CREATE EXTENSION amcheck; SELECT bt_index_check('word_pkey', true)");
+    }
+
+    @Test
+    void givenALocale_whenTheDatabaseIsReadCopiedAndCompared_thenTheOrderStays(@TempDir Path directory)
+            throws Exception {
+        databases.add("sorted", "{\"locale\":\"en-US\",\"replicas\":1}");
+        String filled = databases.execute("sorted", WORDS);
+        assertEquals("t", databases.query("sorted.read", "SELECT pg_is_in_recovery()"));
+        assertSorted("sorted.read", "word");
+
+        Map<String, String> programs =
+                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        String file = directory.resolve("sorted.dump").toString();
+        String copy = cli.name("sorted_import");
+        cli.run(programs, "db", "export", cli.name("sorted"), file).good();
+        Cli.Outcome checked = cli.run(programs, "db", "import", copy, "--from", file, "--check")
+                .good();
+        assertTrue(checked.out().contains("import with --locale en-US"), checked::toString);
+        Cli.Outcome imported = cli.run(programs, "db", "import", copy, "--from", file, "--locale", "en-US")
+                .good();
+        assertFalse(imported.err().contains("sorts text"), imported::toString);
+        assertSorted("sorted_import", "word");
+        cli.run("db", "diff", copy, "--against", "sorted", "--exit-code").good();
+
+        databases.execute("sorted", "DELETE FROM word");
+        assertSorted("sorted", restoreTable("sorted", "word", filled));
+    }
+
+    /** Returns the name of the restored table. */
+    private String restoreTable(String database, String table, String at) {
+        String restores = databases.path(database) + "/table-restores";
+        JsonNode begun = dev.api()
+                .post(restores, PreparedBranches.json(Map.of("table", table, "at", at)))
+                .body();
+        JsonNode ended = Awaitility.await("the restore ends")
+                .atMost(Limits.HANG)
+                .until(
+                        () -> dev.api()
+                                .get(restores + "/" + begun.required("id").asText())
+                                .body(),
+                        now -> !now.path("state").asText().equals("running"));
+        assertEquals("complete", ended.path("state").asText(), ended::toString);
+        return ended.requiredAt("/result/table").asText();
+    }
+}

@@ -25,6 +25,8 @@
  *   dedicated   one client. Only changed defaults matter to the Gateway.
  *   (absent)    an older Gateway, which asks for statements and channels, and does not carry sequence values.
  *
+ * A shared backend also reports its login; session_login.h describes that.
+ *
  * A backend that is lent to another client is made to forget such names by spg99.forget = 'my.foo,my.bar', when they are reset.
  *
  * The library checks what it can of the declarations in spg99_postgres.h. If a check fails, it reports nothing, and
@@ -38,10 +40,12 @@
 #include <string.h>
 
 #include "session_channels.h"
+#include "session_login.h"
 #include "session_replica.h"
 #include "session_sequences.h"
 #include "session_statements.h"
 #include "session_tables.h"
+#include "session_text.h"
 #include "spg99_postgres.h"
 
 PG_MODULE_MAGIC;
@@ -62,14 +66,6 @@ PG_MODULE_MAGIC;
 
 /* A longer default is not reported. Open sessions then get the new one. */
 #define MAX_DEFAULT 4096
-
-typedef struct
-{
-    char *bytes;
-    size_t length;
-    size_t size;
-    bool broken; /* no memory */
-} Text;
 
 static PQcommMethods methods;
 static const PQcommMethods *next_methods;
@@ -124,41 +120,6 @@ static Text last_report;
 static char *custom[MAX_CUSTOM];
 static int customs;
 static long known_parameters;
-
-static void
-add_bytes(Text *text, const char *bytes, size_t length)
-{
-    if (text->length + length > text->size)
-    {
-        size_t size = (text->length + length) * 2 + 256;
-        char *larger = realloc(text->bytes, size);
-
-        if (larger == NULL)
-        {
-            text->broken = true;
-            return;
-        }
-        text->bytes = larger;
-        text->size = size;
-    }
-    if (length > 0)
-        memcpy(text->bytes + text->length, bytes, length);
-    text->length += length;
-}
-
-static void
-add_entry(Text *text, char kind, const char *name, const char *value)
-{
-    char head[64];
-    size_t name_length = strlen(name);
-    size_t value_length = value == NULL ? 0 : strlen(value);
-    int length = snprintf(head, sizeof(head), "%c%zu,%zu:", kind, name_length, value_length);
-
-    add_bytes(text, head, (size_t) length);
-    add_bytes(text, name, name_length);
-    if (value != NULL)
-        add_bytes(text, value, value_length);
-}
 
 /* ---- finding what PostgreSQL keeps to itself */
 
@@ -291,13 +252,6 @@ obey(struct config_generic *order)
 
 /* ---- the report */
 
-static bool
-belongs_to_transaction(const char *name)
-{
-    return strcmp(name, "transaction_isolation") == 0 || strcmp(name, "transaction_read_only") == 0 ||
-           strcmp(name, "transaction_deferrable") == 0;
-}
-
 static void
 add_settings(void)
 {
@@ -309,7 +263,9 @@ add_settings(void)
         if (record->source != PGC_S_SESSION || belongs_to_transaction(record->name))
             continue;
         value = ShowGUCOption(record, false);
-        if (strcmp(record->name, "role") == 0 && strcmp(value, "none") == 0)
+        /* SET ROLE NONE is a change only if the login has another role as its default. */
+        if (strcmp(record->name, "role") == 0 && strcmp(value, "none") == 0 &&
+            strcmp(GetConfigOptionResetString("role"), "none") == 0)
             continue;
         add_entry(&entries, (record->flags & GUC_CUSTOM_PLACEHOLDER) != 0 ? 'c' : 's', record->name, value);
         pfree(value);
@@ -426,6 +382,8 @@ session_putmessage(char type, const char *bytes, size_t length)
             decide();
         if (tracked)
             report_sequences();
+        if (mode == WATCHED && !dedicated)
+            report_login();
         if (mode == WATCHED && has_news())
         {
             write_report();
@@ -555,7 +513,7 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
     }
 }
 
-/* What sessions have that began before a default is changed. */
+/* Only an older Gateway uses these values. They are this session's, so they say nothing about another role. */
 static void
 remember_default(struct config_generic *record)
 {
@@ -704,6 +662,7 @@ _PG_init(void)
     if (!process_shared_preload_libraries_in_progress)
         return;
     define_replica_parameters();
+    define_login_parameter();
     parameters = context == NULL ? NULL : find_table(context, "GUC hash table");
     changed = parameters == NULL ? NULL : find_changed();
     if (changed == NULL)

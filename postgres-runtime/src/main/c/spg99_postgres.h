@@ -376,6 +376,7 @@ ENUM_TYPE(TransactionStmtKind);
 
 typedef uint64_t AclMode;
 #define ACL_CREATE 512
+#define ACL_CONNECT 2048
 #define ACL_SET 4096
 
 ENUM_TYPE(DiscardMode);
@@ -1020,6 +1021,7 @@ ENUM_TYPE(GucSource);
 
 #define PGC_ENUM 4
 
+#define GUC_NO_SHOW_ALL 0x0004
 #define GUC_REPORT 0x0040
 #define GUC_CUSTOM_PLACEHOLDER 0x0200
 #define GUC_SUPERUSER_ONLY 0x0400
@@ -1101,6 +1103,7 @@ extern void DefineCustomIntVariable(const char *name, const char *description, c
                                     GucIntCheckHook check, GucIntAssignHook assign, GucShowHook show);
 extern void guc_free(void *pointer);
 extern char *ExtractSetVariableArgs(VariableSetStmt *statement);
+extern void TransformGUCArray(ArrayType *array, List **names, List **values);
 extern ArrayType *GUCArrayAdd(ArrayType *array, const char *name, const char *value);
 extern ArrayType *GUCArrayDelete(ArrayType *array, const char *name);
 
@@ -1534,8 +1537,10 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define AuthIdRelationId 1260
 #define Anum_pg_authid_rolname 2
 #define Anum_pg_authid_rolcanlogin 7
+#define Anum_pg_authid_rolconnlimit 10
 #define Anum_pg_authid_rolpassword 11
 
+#define F_OIDEQ 184
 #define F_NEXTVAL 1574
 #define F_CURRVAL 1575
 #define F_SETVAL_REGCLASS_INT8 1576
@@ -1642,6 +1647,25 @@ extern void systable_endscan(SysScanDesc scan);
 extern HeapTuple heap_modify_tuple_by_cols(HeapTuple tuple, TupleDesc descriptor, int count, const int *columns,
                                            const Datum *values, const bool *nulls);
 extern void CatalogTupleUpdate(Relation catalog, ItemPointerData *old, HeapTuple tuple);
+extern void heap_deform_tuple(HeapTuple tuple, TupleDesc descriptor, Datum *values, bool *nulls);
+
+/*** access/skey.h, access/stratnum.h, catalog/pg_db_role_setting.h ***/
+
+#define BTEqualStrategyNumber 3
+#define DbRoleSettingRelationId 2964
+#define DbRoleSettingDatidRolidIndexId 2965
+#define Anum_pg_db_role_setting_setdatabase 1
+#define Anum_pg_db_role_setting_setrole 2
+#define Anum_pg_db_role_setting_setconfig 3
+#define Natts_pg_db_role_setting 3
+
+typedef struct ScanKeyData
+{
+    char skipped[64];
+    Datum sk_argument;
+} ScanKeyData;
+
+extern void ScanKeyInit(ScanKey key, int16_t column, uint16_t strategy, Oid procedure, Datum argument);
 
 /*** catalog/objectaddress.h, catalog/pg_db_role_setting.h, nodes/makefuncs.h, parser/scansup.h, utils/builtins.h ***/
 
@@ -1760,6 +1784,7 @@ extern Oid RangeVarGetRelidExtended(const RangeVar *relation, LOCKMODE mode, uin
 
 /*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
 
+#define AUTHMEMROLEMEM 9
 #define AUTHOID 11
 #define DATABASEOID 21
 #define PROCOID 45

@@ -40,7 +40,8 @@ final class TenantLogins {
             (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
-                    d.view ->> 'logical_replication' = 'true'
+                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
+                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
              WHERE t.pg_user = ? AND NOT t.deleting)
@@ -48,7 +49,7 @@ final class TenantLogins {
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
-                    d.view ->> 'logical_replication' = 'true'
+                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode', true
              FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
@@ -228,16 +229,20 @@ final class TenantLogins {
                         rows.getString(4),
                         new Database(
                                 rows.getString(5),
-                                Optional.ofNullable(rows.getString(6))
-                                        .flatMap(PoolMode::parse)
-                                        .orElse(PoolMode.TRANSACTION),
+                                poolMode(rows.getString(6), PoolMode.TRANSACTION),
                                 Optional.ofNullable(rows.getString(8)),
                                 AddressRanges.parse(AllowedAddressRows.ranges(rows, 9)),
                                 rows.getBoolean(11),
-                                rows.getBoolean(12)));
+                                rows.getBoolean(12),
+                                poolMode(rows.getString(13), PoolMode.SESSION),
+                                rows.getBoolean(14)));
             }
             // Somebody else's role may have a tenant's name: it comes after him, and is not meant.
         } while (rows.next() && tenant && rows.getBoolean(7));
         return Optional.of(new Tenant(role, verifier, databases, owner));
+    }
+
+    private static PoolMode poolMode(@Nullable String stored, PoolMode usual) {
+        return Optional.ofNullable(stored).flatMap(PoolMode::parse).orElse(usual);
     }
 }

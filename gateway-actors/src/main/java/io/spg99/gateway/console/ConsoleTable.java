@@ -56,8 +56,8 @@ public final class ConsoleTable {
             case PINNED ->
                 pools.forEach(pool -> pool.clients()
                         .forEach(client -> client.pinned()
-                                .forEach(reason ->
-                                        rows.add(List.of(pool.database(), pool.user(), client.id(), reason)))));
+                                .forEach(reason -> rows.add(List.of(
+                                        pool.database(), client.role().orElse(pool.user()), client.id(), reason)))));
             case LISTS -> lists.forEach((name, items) -> rows.add(List.of(name, items)));
             case CONFIG -> config.forEach((key, value) -> rows.add(List.of(key, value)));
             case VERSION -> rows.add(List.of("SPG99 " + version));
@@ -90,7 +90,7 @@ public final class ConsoleTable {
     private static List<Object> client(PoolLook pool, PoolLook.Client client) {
         return List.of(
                 "C",
-                pool.user(),
+                client.role().orElse(pool.user()),
                 pool.database(),
                 word(client.state()),
                 client.host(),
@@ -109,7 +109,7 @@ public final class ConsoleTable {
     private static List<Object> server(PoolLook pool, PoolLook.Server server) {
         return List.of(
                 "S",
-                pool.user(),
+                server.role().orElse(pool.user()),
                 pool.database(),
                 word(server.state()),
                 server.address(),

@@ -41,6 +41,7 @@ public record PoolLook(
      * @param waitMicros of the wait that it is in; else zero
      * @param backend    process id of its server connection; zero if it has none
      * @param pinned     why it keeps its server connection beyond transactions
+     * @param role       the role that it has logged in as; empty for the database's owner
      */
     public record Client(
             String id,
@@ -53,10 +54,56 @@ public record PoolLook(
             String tls,
             String application,
             boolean dedicated,
-            List<String> pinned) {}
+            List<String> pinned,
+            Optional<String> role) {
 
-    /** @param client id of the one that uses it; empty if none does */
-    public record Server(State state, String address, Instant since, int backend, String client, int generation) {}
+        /** A client of the owner. */
+        public Client(
+                String id,
+                State state,
+                String host,
+                int port,
+                Instant since,
+                long waitMicros,
+                int backend,
+                String tls,
+                String application,
+                boolean dedicated,
+                List<String> pinned) {
+            this(
+                    id,
+                    state,
+                    host,
+                    port,
+                    since,
+                    waitMicros,
+                    backend,
+                    tls,
+                    application,
+                    dedicated,
+                    pinned,
+                    Optional.empty());
+        }
+    }
+
+    /**
+     * @param client id of the one that uses it; empty if none does
+     * @param role   the role that it has logged in as; empty for the database's owner
+     */
+    public record Server(
+            State state,
+            String address,
+            Instant since,
+            int backend,
+            String client,
+            int generation,
+            Optional<String> role) {
+
+        /** A connection of the owner. */
+        public Server(State state, String address, Instant since, int backend, String client, int generation) {
+            this(state, address, since, backend, client, generation, Optional.empty());
+        }
+    }
 
     /** This and another one of the same database, which another thread serves. */
     public PoolLook plus(PoolLook other) {

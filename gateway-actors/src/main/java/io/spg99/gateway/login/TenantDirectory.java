@@ -36,6 +36,9 @@ public interface TenantDirectory {
      *     the salt and the iteration count of {@link Tenant#verifier}.
      * @param importing whether an import into it is unfinished
      * @param logicalReplication whether it accepts replication connections
+     * @param rolePoolMode with {@code SESSION}, every role but the owner gets session mode; with {@code TRANSACTION},
+     *     all roles get the mode that the owner would get
+     * @param hasOtherLogins whether any role but the owner can log in
      */
     record Database(
             String id,
@@ -43,7 +46,20 @@ public interface TenantDirectory {
             Optional<String> verifier,
             AddressRanges allowed,
             boolean importing,
-            boolean logicalReplication) {
+            boolean logicalReplication,
+            PoolMode rolePoolMode,
+            boolean hasOtherLogins) {
+
+        /** A database that pools only the sessions of its owner. */
+        public Database(
+                String id,
+                PoolMode poolMode,
+                Optional<String> verifier,
+                AddressRanges allowed,
+                boolean importing,
+                boolean logicalReplication) {
+            this(id, poolMode, verifier, allowed, importing, logicalReplication, PoolMode.SESSION, false);
+        }
 
         /** A database without logical replication. */
         public Database(
@@ -83,8 +99,7 @@ public interface TenantDirectory {
      * @param pgUser    name of the role in PostgreSQL
      * @param verifier  in PostgreSQL's form, {@code SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>}
      * @param databases by name
-     * @param owner     the role that owns the databases: another one, for a role that a tenant has made. Server connections that
-     *                  sessions share are the owner's
+     * @param owner     the role that owns the databases; it differs from {@code pgUser} for a role that the tenant has created
      */
     record Tenant(String pgUser, String verifier, Map<String, Database> databases, String owner) {
         public Tenant {

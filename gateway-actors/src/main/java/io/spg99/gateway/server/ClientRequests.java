@@ -82,6 +82,7 @@ final class ClientRequests {
 
     ClientRequests(
             SharedSessionData shared,
+            String role,
             int preparedPerServer,
             CarriedSession carried,
             SessionMemory memory,
@@ -98,7 +99,7 @@ final class ClientRequests {
         this.responses = responses;
         this.answers = answers;
         plainRequests = new PlainRequests(reader, tracker, responses);
-        statements = new PreparedStatements(message, responses, shared.statements(), memory, preparedPerServer);
+        statements = new PreparedStatements(message, responses, shared.statements(), role, memory, preparedPerServer);
         effects = new TransactionEffects(shared);
     }
 

@@ -7,10 +7,12 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
+import io.spg99.gateway.session.LoginReport;
 import io.spg99.gateway.session.PinReason;
 import io.spg99.gateway.session.SessionMemory;
 import io.spg99.gateway.session.SessionReport;
 import io.spg99.gateway.session.Settings;
+import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.session.Step;
 import io.spg99.gateway.wire.InternalQuery;
 import io.spg99.gateway.wire.SqlError;
@@ -65,6 +67,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final SessionState state = new SessionState();
     private final SessionMemory memory;
     private final CarriedSession carried;
+    private final SessionLogin login;
     private final ClientInput input;
     private final ClientOutput output;
     private final SessionProtocol protocol;
@@ -73,6 +76,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final ClientRelay relay;
 
     private Optional<CancelKeys.Key> key;
+
+    /** The server connection that is being restored was last used by another session. */
+    private boolean afterAnother;
 
     /** Chooses the pool of a read session before each transaction. It is null for a session that uses the writer. */
     private final @Nullable ReadRouter router;
@@ -91,6 +97,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             ClientConnection connection,
             ServerPool pool,
             @Nullable ReadRouter router,
+            ClientRole role,
             Map<String, String> parameters,
             Settings base,
             boolean dedicated) {
@@ -104,12 +111,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         shared = pool.sharedData();
         memory = shared.newSessionMemory();
         carried = new CarriedSession(base, shared.values()::only, gateway.metrics()::pinned, memory);
+        login = new SessionLogin(role, carried, memory);
         number = gateway.ids().incrementAndGet();
         input = new ClientInput(client);
         output = new ClientOutput(connection);
         int preparedPerServer = gateway.settings().pool().preparedPerServer();
         protocol = new SessionProtocol(
                 shared,
+                role.name(),
                 preparedPerServer,
                 dedicated,
                 parameters.containsKey(LoginRequest.REPLICATION),
@@ -118,7 +127,8 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
                 state,
                 output);
         listen = new ListenState(() -> this.pool);
-        status = new SessionStatus(connection, parameters, dedicated, carried, state, input, output, protocol, listen);
+        status = new SessionStatus(
+                connection, role, parameters, dedicated, carried, state, input, output, protocol, listen);
         relay = new ClientRelay(connection, pool, state, status, input, output, protocol, this);
         key = Optional.of(gateway.cancelKeys().register(this));
     }
@@ -135,7 +145,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     @Override
     public void keepDefaults(Map<String, String> replaced) {
-        if (!dedicated) {
+        if (!dedicated && !login.isReported()) {
             carried.keepDefaults(replaced);
         }
     }
@@ -173,14 +183,22 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
         carried.base().customNames().forEach(shared.values()::addCustomName);
         client.config().setAutoRead(true);
-        Optional<Map<String, String>> known = dedicated ? Optional.empty() : pool.startupParameters(carried.base());
-        if (known.isPresent()) {
-            state.become(Phase.IDLE);
-            output.completeLogin(known.get(), state.waitedNanos());
-            relay.proceed();
+        Optional<SharedValues.Welcome> known =
+                dedicated ? Optional.empty() : pool.welcome(status.role(), carried.base());
+        known.ifPresentOrElse(this::logInWithoutWaiting, this::waitForServer);
+    }
+
+    /** The cached answer may be out of date, so it is used only if no server connection can check the login at once. */
+    private void logInWithoutWaiting(SharedValues.Welcome known) {
+        state.become(Phase.IDLE);
+        ServerConnection free = known.roleId().isPresent() ? dispatcher.take(this) : null;
+        if (free == null) {
+            login.assume(known.roleId());
+            output.completeLogin(known.parameters(), state.waitedNanos());
         } else {
-            waitForServer();
+            use(free);
         }
+        relay.proceed();
     }
 
     // ---- changing the pool of a read session
@@ -279,23 +297,68 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             output.completeLogin(server, state.waitedNanos());
             return;
         }
-        boolean afterAnother = server.beginUse(number);
+        if (login.mustCheck(server.login())) {
+            checkLogin(server);
+        } else {
+            takeOver(server);
+        }
+    }
+
+    private void checkLogin(ServerConnection server) {
+        state.become(Phase.RESTORING);
+        if (carried.listens()) {
+            listen.beginRestore();
+        }
+        server.login().check(server, outdated -> onLoginChecked(server, outdated));
+    }
+
+    private void onLoginChecked(ServerConnection server, Optional<LoginReport> outdated) {
+        if (!state.is(Phase.RESTORING, server)) {
+            return;
+        }
+        if (outdated.isPresent()) {
+            dispatcher.loginOutdated(status.role(), outdated.get());
+            discard(server);
+            waitForServer();
+            if (!state.is(Phase.RESTORING)) {
+                listen.endRestore();
+            }
+        } else {
+            takeOver(server);
+        }
+    }
+
+    /** Gives the server connection the state of this session. */
+    private void takeOver(ServerConnection server) {
+        if (!login.adopt(server.login())) {
+            discard(server);
+            fail(login.roleReplaced());
+            return;
+        }
+        afterAnother = server.beginUse(number);
         carried.takenTo(server.state());
         List<Step> missing = SessionRestore.missingSteps(server, carried, afterAnother, shared.sequencesRead());
-        if (missing.isEmpty()) {
-            activate(server);
-        } else {
+        if (!missing.isEmpty()) {
             gateway.metrics().resets.increment();
             restore(server, missing);
+        } else if (state.is(Phase.RESTORING)) {
+            onRestored(server, List.of());
+        } else {
+            activate(server);
         }
     }
 
     private void activate(ServerConnection server) {
+        afterAnother = false;
         state.become(Phase.ACTIVE);
         if (output.loginCompleted()) {
             output.updateParameters(server.reported());
         } else {
-            shared.values().learnWelcome(carried.base(), server.reported());
+            shared.values()
+                    .learnWelcome(
+                            status.role().name(),
+                            carried.base(),
+                            new SharedValues.Welcome(server.reported(), login.roleId()));
             output.completeLogin(server.reported(), state.waitedNanos());
             releaseUnlessPinned();
         }
@@ -317,6 +380,12 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             return;
         }
         listen.endRestore();
+        if (afterAnother && refusals.stream().anyMatch(refusal -> carried.removesForeignSetting(refusal.step()))) {
+            // The role may not reset what another client has left there, for example through a function of the owner.
+            discard(server);
+            waitForServer();
+            return;
+        }
         if (!output.loginCompleted() && !refusals.isEmpty()) {
             LOG.info(
                     "session {}: the server rejected a setting of the startup packet{}",

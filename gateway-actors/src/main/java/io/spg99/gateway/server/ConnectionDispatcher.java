@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.session.LoginReport;
 import io.spg99.gateway.wire.SqlError;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assigns the server connections of one pool to its sessions, in the order in which the sessions asked, and takes them
- * back. It owns the queue of waiting sessions, and handles what happens to a connection outside a transaction.
+ * Assigns the server connections of one pool to its sessions, in the order of the {@link WaitQueue}, and takes
+ * them back. It owns the queue of waiting sessions, and handles what happens to a connection outside a transaction.
  */
 final class ConnectionDispatcher implements ServerConnection.Listener {
 
@@ -36,10 +37,16 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     private final PoolFreeze freeze;
 
     private final WaitQueue waiting;
+    private final RefusedRoles refused = new RefusedRoles();
     private final ConnectionOpener opener;
     private final ConnectionLimits limits;
     private final SlowStart slowStart;
     private final ListenRestore listenRestore;
+
+    /** {@link #serve} is running. A session that gets a connection may give it back at once, which calls it again. */
+    private boolean serving;
+
+    private boolean serveAgain;
 
     /** @param sessions a read-only view of the pool's sessions */
     ConnectionDispatcher(
@@ -57,14 +64,19 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         this.lease = lease;
         this.freeze = freeze;
         waiting = new WaitQueue(context);
-        opener = new ConnectionOpener(context, database, siblings, connections, waiting, this);
-        limits = new ConnectionLimits(context.loop(), siblings, connections, waiting, opener, this::enqueue);
+        opener = new ConnectionOpener(context, database, siblings, connections, waiting, refused, this);
+        limits = new ConnectionLimits(
+                context.loop(), siblings, connections, waiting, refused, this::enqueue, this::serve);
         slowStart = new SlowStart(context.loop(), this::serve);
         listenRestore = new ListenRestore(sessions, siblings, this::serve);
     }
 
     ListenRestore listenRestore() {
         return listenRestore;
+    }
+
+    ConnectionLimits limits() {
+        return limits;
     }
 
     // ---- assigning
@@ -74,8 +86,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     ServerConnection take(PooledSession session) {
         boolean mustWait = !lease.isHeld()
                 || freeze.holdsTransactions()
-                || listenRestore.holdsOtherSessions()
-                || !waiting.isEmpty()
+                || listenersGoFirst()
+                || waiting.sizeOf(session.status().role()) > 0
                 || slowStartFull();
         return mustWait ? null : connections.takeIdle(session.status());
     }
@@ -93,6 +105,22 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     /** Assigns free connections to waiting sessions, and asks for the lease or for more connections if it must. */
     void serve() {
+        serveAgain = true;
+        if (serving) {
+            return;
+        }
+        serving = true;
+        try {
+            while (serveAgain) {
+                serveAgain = false;
+                serveAllRoles();
+            }
+        } finally {
+            serving = false;
+        }
+    }
+
+    private void serveAllRoles() {
         if (lease.isClosed() || waiting.isEmpty()) {
             return;
         }
@@ -100,26 +128,36 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             lease.request(waiting);
             return;
         }
-        while (!waiting.isEmpty() && !freeze.holdsTransactions()) {
-            PooledSession first = waiting.first();
-            SessionStatus status = first.status();
-            if (!status.listens() && (listenRestore.holdsOtherSessions() || (slowStartFull() && !status.dedicated()))) {
-                return;
+        for (ClientRole role : waiting.roles()) {
+            PooledSession first = waiting.firstOf(role);
+            while (first != null && !freeze.holdsTransactions() && tryToServe(first)) {
+                first = waiting.firstOf(role);
             }
-            if (status.dedicated()) {
-                if (!opener.openDedicated(first, lease.current())) {
-                    return;
-                }
-                continue;
-            }
-            ServerConnection server = connections.takeIdle(status);
-            if (server == null) {
-                opener.grow(status, lease.current());
-                return;
-            }
-            waiting.remove(first);
-            first.assign(server);
         }
+    }
+
+    /** @return whether the session has left the queue */
+    private boolean tryToServe(PooledSession session) {
+        SessionStatus status = session.status();
+        if (!status.listens() && (listenersGoFirst() || (slowStartFull() && !status.dedicated()))) {
+            return false;
+        }
+        if (status.dedicated()) {
+            return opener.openDedicated(session, lease.current());
+        }
+        ServerConnection server = connections.takeIdle(status);
+        if (server == null) {
+            opener.grow(status, lease.current());
+            return false;
+        }
+        waiting.served(session);
+        session.assign(server);
+        return true;
+    }
+
+    /** A listener whose role is at its CONNECTION LIMIT does not hold the other roles back. */
+    private boolean listenersGoFirst() {
+        return listenRestore.holdsOtherSessions() || waiting.hasListener(role -> !refused.contains(role));
     }
 
     private boolean slowStartFull() {
@@ -232,15 +270,22 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         } else if (ConnectionLimits.isReached(error)) {
             PooledSession owner = server.owner();
             if (owner == null || sessions.contains(owner)) {
-                limits.onRefused(owner, error);
+                limits.onRefused(server, error);
             }
         } else if (error.sqlState().equals(TOO_MANY_CONNECTIONS) && !isForConsumer(server)) {
             opener.serverFull(error);
             requeueOwner(server);
         } else {
             PooledSession owner = server.owner();
-            List<PooledSession> refused = owner != null ? List.of(owner) : waiting.sharing();
-            refused.forEach(session -> session.fail(error));
+            if (owner == null) {
+                context.shared().values().forgetWelcomes();
+            }
+            List<PooledSession> failed = owner != null ? List.of(owner) : waiting.sharing(server.role());
+            failed.forEach(session -> session.fail(error));
+        }
+        if (!waiting.isEmpty() && lease.isHeld()) {
+            // Another role may wait for the room that this connection took.
+            serve();
         }
     }
 
@@ -300,15 +345,31 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     /** Open sessions keep the defaults that they began with. Later ones need the new ones, and so new connections. */
     @Override
-    public void defaultsChanged(Map<String, String> replaced) {
-        applyNewDefaults(replaced);
-        siblings.forEach(pool -> pool.dispatcher().applyNewDefaults(replaced));
+    public void defaultsChanged(ServerConnection server, Map<String, String> replaced) {
+        ClientRole role = server.role();
+        applyNewDefaults(role, replaced);
+        siblings.forEach(pool -> pool.dispatcher().applyNewDefaults(role, replaced));
     }
 
-    private void applyNewDefaults(Map<String, String> replaced) {
+    /** Where backends report their logins, each session and each connection finds out what has changed for its role. */
+    private void applyNewDefaults(ClientRole role, Map<String, String> replaced) {
         context.shared().values().forgetWelcomes();
-        sessions.forEach(session -> session.keepDefaults(replaced));
-        connections.retireAll();
+        sessions.stream()
+                .filter(session -> session.status().role().name().equals(role.name()))
+                .forEach(session -> session.keepDefaults(replaced));
+        connections.retireIf(server -> server.login().report().isEmpty());
+    }
+
+    /** A new login of this role would differ from this one, so all connections that have it are closed. */
+    void loginOutdated(ClientRole role, LoginReport outdated) {
+        retireLogin(role, outdated);
+        siblings.forEach(pool -> pool.dispatcher().retireLogin(role, outdated));
+    }
+
+    private void retireLogin(ClientRole role, LoginReport outdated) {
+        context.shared().values().forgetWelcomes();
+        connections.retireIf(server -> server.role().name().equals(role.name())
+                && server.login().report().filter(outdated::isSameAs).isPresent());
     }
 
     /** The backend is about to end, or its settings have changed. In both cases a new connection is better. */
@@ -392,10 +453,10 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     // ---- time
 
-    /** The sessions whose wait shows load. A wait for a wake, a freeze or a pause does not. */
+    /** The sessions whose wait shows load. A wait for a wake, a freeze, a pause or a CONNECTION LIMIT does not. */
     int queuedByLoad() {
         return waitCause() == WaitQueue.Cause.ALL_BUSY
-                ? waiting.countLongerThan(context.limits().reserveDelay())
+                ? waiting.countLongerThan(context.limits().reserveDelay(), role -> !refused.contains(role))
                 : 0;
     }
 

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles logins that PostgreSQL refuses because a role or the database is at its CONNECTION LIMIT. The tenant has set
@@ -28,31 +27,40 @@ final class ConnectionLimits {
     /** Clients with short transactions take turns on the permitted connections well within this time. */
     private static final Duration SHARED_WAIT = Duration.ofSeconds(3);
 
+    /** The pause of a role that has a connection to work with. */
+    private static final Duration LONG_PAUSE = Duration.ofSeconds(1);
+
+    /** The pause of a role that has none. It ends while the other pools, which have made room, still pause. */
+    private static final Duration SHORT_PAUSE = Duration.ofMillis(400);
+
+    /** A free connection of a role with a limit is closed after this time, because another Gateway may need the room. */
+    private static final Duration LIMITED_IDLE = Duration.ofSeconds(1);
+
     private final EventLoop loop;
     private final SiblingPools siblings;
     private final PoolConnections connections;
     private final WaitQueue waiting;
-    private final ConnectionOpener opener;
+    private final RefusedRoles refused;
     private final Consumer<PooledSession> enqueue;
+    private final Runnable serve;
 
     /** When the connection of each dedicated session was first refused, until it is connected or has left. */
     private final Map<PooledSession, Long> firstRefusedNanos = new HashMap<>();
-
-    /** When a shared connection was last refused. */
-    private OptionalLong sharedRefusedNanos = OptionalLong.empty();
 
     ConnectionLimits(
             EventLoop loop,
             SiblingPools siblings,
             PoolConnections connections,
             WaitQueue waiting,
-            ConnectionOpener opener,
-            Consumer<PooledSession> enqueue) {
+            RefusedRoles refused,
+            Consumer<PooledSession> enqueue,
+            Runnable serve) {
         this.loop = loop;
         this.siblings = siblings;
         this.connections = connections;
         this.waiting = waiting;
-        this.opener = opener;
+        this.refused = refused;
+        this.serve = serve;
         this.enqueue = enqueue;
     }
 
@@ -61,10 +69,10 @@ final class ConnectionLimits {
         return error.sqlState().equals("53300") && error.message().startsWith(LIMIT);
     }
 
-    /** @param owner the dedicated session that the connection was for; null for a shared connection */
-    void onRefused(@Nullable PooledSession owner, SqlError error) {
+    void onRefused(ServerConnection server, SqlError error) {
+        PooledSession owner = server.owner();
         if (owner == null) {
-            onSharedRefused(error);
+            onSharedRefused(server.role(), error);
         } else {
             onDedicatedRefused(owner, error);
         }
@@ -72,6 +80,12 @@ final class ConnectionLimits {
 
     void forget(PooledSession session) {
         firstRefusedNanos.remove(session);
+    }
+
+    void onTick(long nowNanos) {
+        refused.expire(nowNanos);
+        connections.dropIdleIf(
+                server -> server.login().hasConnectionLimit() && server.idleLongerThan(LIMITED_IDLE, nowNanos));
     }
 
     /** The session pauses outside the queue, so that it does not delay the sessions of other roles. */
@@ -84,6 +98,10 @@ final class ConnectionLimits {
         }
         if (error.message().startsWith(DATABASE_LIMIT)) {
             closeIdleConnections();
+        } else {
+            String role = session.status().role().name();
+            closeIdleConnectionsOf(role);
+            siblings.forEach(pool -> pool.dispatcher().limits().closeIdleConnectionsOf(role));
         }
         loop.schedule(() -> retry(session), Math.max(waited, FIRST_PAUSE.toNanos()), TimeUnit.NANOSECONDS);
     }
@@ -95,22 +113,50 @@ final class ConnectionLimits {
     }
 
     /** A session fails only at the second refusal that it sees, because it may have spent its wait on a wake. */
-    private void onSharedRefused(SqlError error) {
-        if (opener.backingOff() || waiting.isEmpty()) {
+    private void onSharedRefused(ClientRole role, SqlError error) {
+        if (refused.pauses(role) || waiting.sizeOf(role) == 0) {
             return;
         }
-        opener.backOff(error);
-        closeIdleConnections();
-        siblings.askForRoom();
-        long now = System.nanoTime();
-        sharedRefusedNanos.ifPresent(previous -> {
-            long limit = Math.max(SHARED_WAIT.toNanos(), now - previous);
-            waiting.sharing().stream()
+        boolean hasNone = connections.of(role).stream().noneMatch(ServerConnection::connected);
+        OptionalLong sincePrevious = refused.nanosSinceRefusal(role);
+        pause(role, hasNone ? SHORT_PAUSE : LONG_PAUSE);
+        if (error.message().startsWith(DATABASE_LIMIT)) {
+            closeIdleConnections();
+            siblings.askForRoom();
+        } else if (hasNone) {
+            siblings.forEach(pool -> pool.dispatcher().limits().giveUpConnectionOf(role));
+        }
+        sincePrevious.ifPresent(elapsed -> {
+            long limit = Math.max(SHARED_WAIT.toNanos(), elapsed);
+            waiting.sharing(role).stream()
                     .filter(session -> session.status().waitedNanos() >= limit)
                     .toList()
                     .forEach(session -> session.fail(error));
         });
-        sharedRefusedNanos = OptionalLong.of(now);
+    }
+
+    private void pause(ClientRole role, Duration pause) {
+        refused.pause(role, pause);
+        loop.schedule(serve, pause.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Another pool has none of the connections that the role may have, so this one closes one as soon as it can. */
+    private void giveUpConnectionOf(ClientRole role) {
+        connections.of(role).stream()
+                .filter(server -> {
+                    PooledSession user = server.session();
+                    return server.owner() == null
+                            && (user == null || !user.status().pinned());
+                })
+                .findAny()
+                .ifPresent(chosen -> {
+                    pause(role, LONG_PAUSE);
+                    connections.retireIf(chosen::equals);
+                });
+    }
+
+    private void closeIdleConnectionsOf(String role) {
+        connections.dropIdleIf(server -> server.role().name().equals(role));
     }
 
     private void closeIdleConnections() {

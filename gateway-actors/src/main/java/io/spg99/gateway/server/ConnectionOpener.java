@@ -4,6 +4,7 @@ import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -11,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides when a pool opens server connections, within the pool's size and the limit of the lease. */
+/**
+ * Decides when a pool opens server connections, within the pool's size and the limit of the lease. At that limit, a role
+ * gets connections in place of the free ones of other roles.
+ */
 final class ConnectionOpener {
 
     /** Operators know the lines of all parts of a pool under one name. */
@@ -23,11 +27,18 @@ final class ConnectionOpener {
      */
     private static final int MAX_AHEAD = 20;
 
+    /** A role that needs a connection keeps it for this long, so that a login is not wasted on one transaction. */
+    private static final Duration SHORTEST_TURN = Duration.ofMillis(100);
+
+    /** Any role may replace a connection that has been free for this long. */
+    private static final Duration UNUSED_AFTER = Duration.ofSeconds(1);
+
     private final PoolContext context;
     private final DatabasePools database;
     private final SiblingPools siblings;
     private final PoolConnections connections;
     private final WaitQueue waiting;
+    private final RefusedRoles refused;
     private final ServerConnection.Listener listener;
 
     /** No connection is opened before this time, because the server had no room for the last one. */
@@ -41,12 +52,14 @@ final class ConnectionOpener {
             SiblingPools siblings,
             PoolConnections connections,
             WaitQueue waiting,
+            RefusedRoles refused,
             ServerConnection.Listener listener) {
         this.context = context;
         this.database = database;
         this.siblings = siblings;
         this.connections = connections;
         this.waiting = waiting;
+        this.refused = refused;
         this.listener = listener;
     }
 
@@ -66,101 +79,146 @@ final class ConnectionOpener {
             waiting.remove(session);
             return true;
         }
-        if (!database.openWithin(lease.serverConnections())) {
-            if (!connections.dropLongestIdle()) {
+        ClientRole role = session.status().role();
+        int limit = lease.serverConnections();
+        boolean replacesOwn = !hasRoom(role, limit) && connections.dropLongestIdleOf(role);
+        if (!takeRoom(session.status(), limit)) {
+            if (!replacesOwn) {
                 siblings.askForRoom();
-                return false;
             }
-            if (!database.openWithin(lease.serverConnections())) {
-                return false;
-            }
+            return false;
         }
-        waiting.remove(session);
-        open(lease, session, false);
+        waiting.served(session);
+        open(lease, role, session, false);
         return true;
     }
 
-    /** Opens as many shared connections as sessions wait, within the limits. */
+    /** Opens as many shared connections as sessions of the first one's role wait, within the limits. */
     void grow(SessionStatus first, @Nullable Lease lease) {
-        if (lease == null || backingOff()) {
+        ClientRole role = first.role();
+        if (lease == null || backingOff() || refused.pauses(role)) {
             return;
         }
         int connecting = 0;
-        int pinned = 0;
-        int otherGeneration = 0;
-        for (ServerConnection server : connections) {
-            if (server.generation() != lease.generation()) {
-                otherGeneration++;
-            } else if (!server.connected()) {
-                connecting++;
-            } else {
+        int shared = 0;
+        for (ServerConnection server : connections.of(role)) {
+            if (server.generation() == lease.generation()) {
                 PooledSession user = server.session();
-                pinned += user != null && user.status().pinned() ? 1 : 0;
+                connecting += server.connected() ? 0 : 1;
+                shared += user != null && user.status().pinned() ? 0 : 1;
             }
         }
         int limit = lease.serverConnections();
-        boolean useReserve =
-                first.waitedNanos() >= context.limits().reserveDelay().toNanos();
-        int shared = connections.size() - pinned - otherGeneration;
+        boolean overdue = isOverdue(first);
         int share = database.share(context.limits().size());
-        int wanted = waiting.size() - connecting;
-        if (wanted > 0 && connections.idleCount() > 0 && (database.open() >= limit || shared >= share)) {
-            // The first session can use none of the free connections, so one of them is replaced.
-            connections.dropLongestIdle();
+        // PostgreSQL counts concurrent logins towards a CONNECTION LIMIT, and may then refuse them all.
+        int wanted = (refused.contains(role) ? 1 : waiting.sizeOf(role)) - connecting;
+        if (wanted > 0 && (shared >= share || !hasRoom(role, limit)) && connections.dropLongestIdleOf(role)) {
+            // The first session can use none of its role's free connections, so one of them is replaced.
             shared--;
         }
-        while (wanted > 0 && (shared < share || (useReserve && connecting == 0)) && database.openWithin(limit)) {
-            open(lease, null, false);
+        while (wanted > 0 && (shared < share || (overdue && connecting == 0)) && takeRoom(first, limit)) {
+            open(lease, role, null, false);
             connecting++;
             shared++;
             wanted--;
         }
-        if (connecting == 0 && database.open() >= limit) {
+        if (connecting == 0 && !hasRoom(role, limit)) {
             siblings.askForRoom();
         }
     }
 
-    private void open(Lease lease, @Nullable PooledSession owner, boolean ahead) {
-        Map<String, String> parameters =
-                owner == null ? context.login() : owner.status().parameters();
-        connections.add(ServerConnection.connect(context, listener, lease, parameters, owner, ahead));
+    private boolean isOverdue(SessionStatus session) {
+        return session.waitedNanos() >= context.limits().reserveDelay().toNanos();
+    }
+
+    private boolean hasRoom(ClientRole role, int limit) {
+        return database.counts().hasRoom(role, limit, connections.of(role).isEmpty());
+    }
+
+    private boolean takeFreeRoom(ClientRole role, int limit) {
+        return database.counts().openWithin(role, limit, connections.of(role).isEmpty());
+    }
+
+    /** Counts one more connection of the session's role, in place of a free one of another role if necessary. */
+    private boolean takeRoom(SessionStatus session, int limit) {
+        ClientRole role = session.role();
+        if (takeFreeRoom(role, limit)) {
+            return true;
+        }
+        int own = connections.of(role).size();
+        if (own > 0 && !session.dedicated() && !isOverdue(session)) {
+            // One of the role's own connections is likely to be free sooner than a new one.
+            return false;
+        }
+        long now = System.nanoTime();
+        for (ServerConnection free : connections.idle()) {
+            boolean hasItsTurn = waiting.sizeOf(free.role()) > 0 && !free.connectedLongerThan(SHORTEST_TURN, now);
+            if (free.role().sharesWith(role) || hasItsTurn) {
+                continue;
+            }
+            if (own == 0 || connections.of(free.role()).size() > own + 1) {
+                // The total stays the same. It may exceed the limit, which also counts connections to a coming writer.
+                database.counts().opened(role);
+                connections.drop(free);
+                return true;
+            }
+            if (free.idleLongerThan(UNUSED_AFTER, now)) {
+                connections.drop(free);
+                if (takeFreeRoom(role, limit)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private void open(Lease lease, ClientRole role, @Nullable PooledSession owner, boolean ahead) {
+        connections.add(ServerConnection.connect(context, listener, lease, role, owner, ahead));
     }
 
     // ---- ahead of the lease
 
-    /** Connects to a writer that is coming up: for the current connections if there is a lease, else for the queue. */
+    /** Connects to a writer that is coming up: for each current connection if there is a lease, else for the queue. */
     void openAhead(LeaseEvent.Coming coming, @Nullable Lease current) {
         Lease expected = new Lease(coming.generation(), coming.writer(), MAX_AHEAD, Duration.ZERO);
         dropAhead("another writer is starting", server -> !server.isAt(expected));
-        int opened = countShared(expected);
+        Map<String, Integer> opened = new HashMap<>();
+        connections.stream()
+                .filter(server -> isShared(server, expected))
+                .forEach(server -> opened.merge(server.role().name(), 1, Integer::sum));
         if (current != null) {
-            int used = countShared(current);
-            for (int i = opened; i < used; i++) {
-                openOneAhead(expected, null);
+            for (ServerConnection server : connections.snapshot()) {
+                if (isShared(server, current) && !takeOne(opened, server.role())) {
+                    openOneAhead(expected, server.role(), null);
+                }
             }
             return;
         }
-        int left = database.share(MAX_AHEAD) - opened;
+        int left = database.share(MAX_AHEAD)
+                - opened.values().stream().mapToInt(Integer::intValue).sum();
         for (PooledSession session : waiting.snapshot()) {
+            ClientRole role = session.status().role();
             boolean dedicated = session.status().dedicated();
-            if (opened > 0 && !dedicated) {
-                opened--;
-            } else if (left > 0) {
+            if ((dedicated || !takeOne(opened, role)) && left > 0) {
                 left--;
-                openOneAhead(expected, dedicated ? session : null);
+                openOneAhead(expected, role, dedicated ? session : null);
             }
         }
     }
 
-    private int countShared(Lease at) {
-        return (int) connections.stream()
-                .filter(server -> server.owner() == null && server.isAt(at))
-                .count();
+    private static boolean isShared(ServerConnection server, Lease at) {
+        return server.owner() == null && server.isAt(at);
     }
 
-    private void openOneAhead(Lease expected, @Nullable PooledSession owner) {
-        database.opened();
-        open(expected, owner, true);
+    /** @return whether the role had a connection left in this count */
+    private static boolean takeOne(Map<String, Integer> opened, ClientRole role) {
+        return opened.merge(role.name(), -1, Integer::sum) >= 0;
+    }
+
+    private void openOneAhead(Lease expected, ClientRole role, @Nullable PooledSession owner) {
+        database.counts().opened(role);
+        open(expected, role, owner, true);
     }
 
     void dropAhead(String reason, Predicate<ServerConnection> which) {
@@ -178,10 +236,6 @@ final class ConnectionOpener {
     /** Waits a second before the next attempt. Often connections of this or another Gateway are about to close. */
     void serverFull(SqlError error) {
         LOG.warn("database {}: the server has reached its connection limit, {}", context.databaseId(), error.message());
-        backOff(error);
-    }
-
-    void backOff(SqlError error) {
         noRoom = error;
         noConnectsBeforeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     }
@@ -190,7 +244,7 @@ final class ConnectionOpener {
         noRoom = null;
     }
 
-    boolean backingOff() {
+    private boolean backingOff() {
         return System.nanoTime() - noConnectsBeforeNanos < 0;
     }
 

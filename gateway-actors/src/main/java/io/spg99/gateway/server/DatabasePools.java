@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,8 +31,7 @@ final class DatabasePools {
     private final int maxPools;
     private final SessionMemory.Budgets budgets;
     private final List<ServerPool> pools = new CopyOnWriteArrayList<>();
-    /** Server connections of all. */
-    private final AtomicInteger open = new AtomicInteger();
+    private final ConnectionCounts counts = new ConnectionCounts();
     /** By the admin console. */
     private volatile boolean paused;
 
@@ -113,23 +111,8 @@ final class DatabasePools {
 
     // ---- server connections
 
-    int open() {
-        return open.get();
-    }
-
-    /** @return whether there was room for one more; it counts then until {@link #closed} */
-    boolean openWithin(int limit) {
-        int before = open.getAndUpdate(count -> count < limit ? count + 1 : count);
-        return before < limit;
-    }
-
-    /** One more, whatever the limit: the lease is still to come. */
-    void opened() {
-        open.incrementAndGet();
-    }
-
-    void closed() {
-        open.decrementAndGet();
+    ConnectionCounts counts() {
+        return counts;
     }
 
     /** What each pool may have of so many. */

@@ -304,18 +304,19 @@ final class LoginHandler extends ByteToMessageDecoder {
     }
 
     private ClientSession session(Tenant known, TenantDirectory.Database found) {
-        // Shared server connections have the owner's role.
-        boolean dedicated = !known.isOwner() || request.needsOwnConnection(found.poolMode());
+        ClientRole role = ClientRole.of(known, found);
+        boolean dedicated = !role.pooled() || request.needsOwnConnection(found.poolMode());
         Map<String, String> shared = request.sharedLogin(known.owner());
         Map<String, String> own = request.ownLogin(known.pgUser());
         if (request.wantsReplica()) {
             ReadRouter router = gateway.pools().routerOf(gateway, found.id(), shared);
             connection.channel.closeFuture().addListener(closed -> router.clientGone());
-            return new ClientSession(connection, router.waitingPool(), router, own, request.settings(), dedicated);
+            return new ClientSession(
+                    connection, router.waitingPool(), router, role, own, request.settings(), dedicated);
         }
         ServerPool pool = gateway.pools().of(gateway, found.id(), shared);
         connection.channel.closeFuture().addListener(closed -> pool.clientGone());
-        return new ClientSession(connection, pool, null, own, request.settings(), dedicated);
+        return new ClientSession(connection, pool, null, role, own, request.settings(), dedicated);
     }
 
     @Override

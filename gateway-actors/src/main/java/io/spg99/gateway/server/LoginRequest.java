@@ -103,7 +103,7 @@ final class LoginRequest {
         return wantsReplication() && wantsReplica() ? Optional.of(REPLICATION_FROM_REPLICA) : Optional.empty();
     }
 
-    /** Whether the session needs a server connection of its own, even if it has the owner's role. */
+    /** Whether the session needs a server connection of its own, even if its role is pooled. */
     boolean needsOwnConnection(PoolMode usual) {
         PoolMode mode = Optional.ofNullable(settings.get(POOL_MODE))
                 .flatMap(PoolMode::parse)

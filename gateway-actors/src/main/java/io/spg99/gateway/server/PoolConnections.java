@@ -2,9 +2,12 @@ package io.spg99.gateway.server;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -17,6 +20,8 @@ final class PoolConnections implements Iterable<ServerConnection> {
     private final Runnable whenClosed;
 
     private final Set<ServerConnection> servers = new HashSet<>();
+    /** The same connections, by {@link ClientRole#group}. */
+    private final Map<String, Set<ServerConnection>> groups = new HashMap<>();
     /** The free connections. The one used last is assigned first, so that the others can time out. */
     private final ArrayDeque<ServerConnection> idle = new ArrayDeque<>();
 
@@ -34,6 +39,11 @@ final class PoolConnections implements Iterable<ServerConnection> {
 
     Stream<ServerConnection> stream() {
         return servers.stream();
+    }
+
+    /** The connections that count as this role's. For reading only. */
+    Collection<ServerConnection> of(ClientRole role) {
+        return groups.getOrDefault(role.group(), Set.of());
     }
 
     boolean contains(ServerConnection server) {
@@ -57,6 +67,7 @@ final class PoolConnections implements Iterable<ServerConnection> {
     /** The caller has already counted it among the connections of the database. */
     void add(ServerConnection server) {
         servers.add(server);
+        groups.computeIfAbsent(server.role().group(), group -> new HashSet<>()).add(server);
     }
 
     /**
@@ -68,7 +79,9 @@ final class PoolConnections implements Iterable<ServerConnection> {
         if (!servers.remove(server)) {
             return false;
         }
-        database.closed();
+        groups.computeIfPresent(
+                server.role().group(), (group, own) -> own.remove(server) && own.isEmpty() ? null : own);
+        database.counts().closed(server.role());
         idle.remove(server);
         return true;
     }
@@ -78,6 +91,11 @@ final class PoolConnections implements Iterable<ServerConnection> {
     void addIdle(ServerConnection server) {
         server.markIdle();
         idle.addLast(server);
+    }
+
+    /** The free connections, the longest idle first. */
+    List<ServerConnection> idle() {
+        return List.copyOf(idle);
     }
 
     /** Takes the free connection that suits the session best, and among equals the one used last. */
@@ -134,6 +152,17 @@ final class PoolConnections implements Iterable<ServerConnection> {
         return free != null;
     }
 
+    /** @return false if no connection of this role is free */
+    boolean dropLongestIdleOf(ClientRole role) {
+        for (ServerConnection free : idle) {
+            if (free.role().sharesWith(role)) {
+                drop(free);
+                return true;
+            }
+        }
+        return false;
+    }
+
     void dropIdleLongerThan(Duration limit, long nowNanos) {
         while (!idle.isEmpty() && idle.getFirst().idleLongerThan(limit, nowNanos)) {
             drop(idle.getFirst());
@@ -142,6 +171,10 @@ final class PoolConnections implements Iterable<ServerConnection> {
 
     void dropIdle() {
         List.copyOf(idle).forEach(this::drop);
+    }
+
+    void dropIdleIf(Predicate<ServerConnection> which) {
+        idle().stream().filter(which).forEach(this::drop);
     }
 
     void dropIf(Predicate<ServerConnection> which) {
@@ -154,7 +187,11 @@ final class PoolConnections implements Iterable<ServerConnection> {
 
     /** Closes the free connections now, and the others when they are given back. */
     void retireAll() {
-        servers.forEach(ServerConnection::markOutdated);
-        dropIdle();
+        retireIf(server -> true);
+    }
+
+    void retireIf(Predicate<ServerConnection> which) {
+        servers.stream().filter(which).forEach(ServerConnection::markOutdated);
+        dropIdleIf(which);
     }
 }

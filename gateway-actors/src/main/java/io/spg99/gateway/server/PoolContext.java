@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import io.netty.channel.EventLoop;
 import io.spg99.gateway.lease.GatewayRegistry;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -9,7 +10,7 @@ import java.util.Optional;
  * What all parts of one pool share.
  *
  * @param loop  the event loop to which the pool, its clients and its backends are confined
- * @param login the startup parameters of shared server connections
+ * @param login the startup parameters of the owner's shared server connections
  * @param replica what stands in for the registry if the pool does not use the writer
  */
 record PoolContext(
@@ -28,6 +29,13 @@ record PoolContext(
     /** Whether the pool belongs to a {@link ReadRouter}. */
     boolean readOnly() {
         return login.containsKey(LoginRequest.READ_ONLY);
+    }
+
+    /** The startup parameters of a shared server connection of this role. */
+    Map<String, String> loginAs(String role) {
+        Map<String, String> parameters = new HashMap<>(login);
+        parameters.put("user", role);
+        return parameters;
     }
 
     PoolContext at(ReplicaPool other) {

@@ -35,7 +35,10 @@ interface PooledSession {
     /** Delivers all committed notifications to the client before this freeze may count as drained. */
     void flushNotifications(int freeze);
 
-    /** Defaults of the role or database have changed. An open session keeps the values that it began with. */
+    /**
+     * A session of the same role has changed defaults. An open session keeps these values, which it began with, unless
+     * it has learned them from a report of its login.
+     */
     void keepDefaults(Map<String, String> replaced);
 
     /** The pool has removed this server connection, because its backend closed or its writer is gone. */

@@ -50,6 +50,7 @@ final class PreparedStatements {
     private final RequestCursor message;
     private final ResponseQueue responses;
     private final StatementCache cache;
+    private final String role;
     private final SessionMemory memory;
     private final int maxPerServer;
     private final StatementNames names;
@@ -67,12 +68,14 @@ final class PreparedStatements {
             RequestCursor message,
             ResponseQueue responses,
             StatementCache cache,
+            String role,
             SessionMemory memory,
             int maxPerServer) {
         this.memory = memory;
         this.message = message;
         this.responses = responses;
         this.cache = cache;
+        this.role = role;
         this.maxPerServer = maxPerServer;
         names = new StatementNames(cache, memory);
     }
@@ -203,8 +206,10 @@ final class PreparedStatements {
         if (name.isEmpty()) {
             statement = unnamedStatement(message.copyFrom(from), effects, verdict);
         } else {
+            // Roles share no statement, because its name on the server would show what another role has prepared.
+            Optional<String> conditions = parsing.map(settings -> role + '\0' + settings);
             statement = names.hasRoomForText(bytes)
-                    ? cache.acquire(message.copyFrom(from), parsing, effects, verdict)
+                    ? cache.acquire(message.copyFrom(from), conditions, effects, verdict)
                     : cache.uncarried(effects, verdict);
         }
         forwardParse(name, nameEnd, new ClientStatement(statement, name.isEmpty()));

@@ -7,6 +7,7 @@ import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.gateway.session.BackendReport;
 import io.spg99.gateway.session.ClientStatement;
+import io.spg99.gateway.session.LoginReport;
 import io.spg99.gateway.session.ServerSession;
 import io.spg99.gateway.session.ServerStatement;
 import io.spg99.gateway.session.StatementCopy;
@@ -46,9 +47,9 @@ final class ServerConnection implements BackendConnection.Listener {
         /**
          * ALTER ROLE or ALTER DATABASE ... SET has run.
          *
-         * @param replaced the defaults as they were before
+         * @param replaced the defaults of this connection's role as they were before
          */
-        void defaultsChanged(Map<String, String> replaced);
+        void defaultsChanged(ServerConnection server, Map<String, String> replaced);
 
         /** The backend has sent something while the connection was free. */
         void unexpectedOutput(ServerConnection server);
@@ -78,6 +79,8 @@ final class ServerConnection implements BackendConnection.Listener {
 
     private final PoolContext pool;
     private final Listener listener;
+    /** A connection never changes its role. */
+    private final ClientRole role;
     /** The dedicated session that this connection was opened for and ends with; null for a shared connection. */
     private final @Nullable PooledSession owner;
 
@@ -98,8 +101,10 @@ final class ServerConnection implements BackendConnection.Listener {
     /** The connection is closed as soon as no session uses it. */
     private boolean outdated;
 
+    private long connectedNanos;
     private long idleSinceNanos;
 
+    private final ServerLogin login = new ServerLogin();
     private final ServerSession state = new ServerSession();
     /** The parameters that PostgreSQL reports; interned by the pool. */
     private Map<String, String> reported = Map.of();
@@ -112,7 +117,8 @@ final class ServerConnection implements BackendConnection.Listener {
     /** The values of currval and lastval in the backend belong to the current session. */
     private boolean ownSequences;
 
-    private ServerConnection(PoolContext pool, Listener listener, @Nullable PooledSession owner) {
+    private ServerConnection(PoolContext pool, Listener listener, ClientRole role, @Nullable PooledSession owner) {
+        this.role = role;
         this.pool = pool;
         this.listener = listener;
         this.owner = owner;
@@ -127,11 +133,15 @@ final class ServerConnection implements BackendConnection.Listener {
             PoolContext pool,
             Listener listener,
             Lease lease,
-            Map<String, String> parameters,
+            ClientRole role,
             @Nullable PooledSession owner,
             boolean ahead) {
-        ServerConnection server = new ServerConnection(pool, listener, owner);
-        Map<String, String> all = new HashMap<>(parameters);
+        ServerConnection server = new ServerConnection(pool, listener, role, owner);
+        Map<String, String> all = new HashMap<>(
+                owner == null ? pool.loginAs(role.name()) : owner.status().parameters());
+        if (owner == null) {
+            all.put(LoginReport.WANTED, "on");
+        }
         all.put(BackendReport.KIND, owner == null ? "shared" : "dedicated");
         server.backend = ahead
                 ? BackendConnection.connectAhead(pool.gateway(), lease, all, pool.loop(), server)
@@ -167,6 +177,14 @@ final class ServerConnection implements BackendConnection.Listener {
 
     BackendLogin.LoggedIn key() {
         return backend().key();
+    }
+
+    ClientRole role() {
+        return role;
+    }
+
+    ServerLogin login() {
+        return login;
     }
 
     boolean connected() {
@@ -215,7 +233,8 @@ final class ServerConnection implements BackendConnection.Listener {
                 began,
                 connected ? key().processId() : 0,
                 user == null ? "" : user.status().id(),
-                generation());
+                generation(),
+                Optional.of(role.name()));
     }
 
     // ---- age
@@ -226,6 +245,10 @@ final class ServerConnection implements BackendConnection.Listener {
 
     boolean isExpired(Duration lifetime) {
         return outdated || System.nanoTime() - openedNanos > lifetime.toNanos();
+    }
+
+    boolean connectedLongerThan(Duration limit, long nowNanos) {
+        return nowNanos - connectedNanos > limit.toNanos();
     }
 
     void markIdle() {
@@ -359,6 +382,10 @@ final class ServerConnection implements BackendConnection.Listener {
             onReport(value);
             return false;
         }
+        if (name.equals(LoginReport.PARAMETER)) {
+            login.onNews(value);
+            return false;
+        }
         if (name.equals(BackendReport.CHANGE)) {
             // A query of the Gateway has caused it, and its caller records the result.
             return false;
@@ -375,7 +402,7 @@ final class ServerConnection implements BackendConnection.Listener {
         BackendReport.parse(text).ifPresent(next -> {
             state.reported(next, pool.shared().values().only(next.settings()));
             if (before.isPresent() && before.get().defaults() != next.defaults()) {
-                listener.defaultsChanged(next.replaced());
+                listener.defaultsChanged(this, next.replaced());
             }
         });
     }
@@ -385,7 +412,9 @@ final class ServerConnection implements BackendConnection.Listener {
     @Override
     public void loggedIn(ByteBuf forClient) {
         connected = true;
+        connectedNanos = System.nanoTime();
         Map<String, String> parameters = BackendLogin.parameters(forClient);
+        Optional<String> loginReport = Optional.ofNullable(parameters.remove(LoginReport.PARAMETER));
         if (pool.replica().isEmpty()) {
             if (pool.readOnly() && !"on".equals(parameters.get(LoginRequest.READ_ONLY))) {
                 forClient.release();
@@ -398,6 +427,7 @@ final class ServerConnection implements BackendConnection.Listener {
         }
         reported = pool.shared().values().only(parameters);
         onReport(backend().firstReport());
+        loginReport.flatMap(LoginReport::parse).ifPresent(report -> login.reported(report, state.settings()));
         if (owner == null) {
             forClient.release();
         } else {

@@ -6,12 +6,12 @@ import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.LeaseHolder;
 import io.spg99.gateway.session.Settings;
+import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of one database (and so of one user) on one event loop of this Gateway, and the server connections that
- * they share. The channels of its clients and backends belong to the same loop, so nothing here needs a lock. A
+ * The sessions of one database on one event loop of this Gateway, and the server connections that those of each role
+ * share. The channels of its clients and backends belong to the same loop, so nothing here needs a lock. A
  * database with many clients has several pools; see {@link DatabasePools}.
  *
  * <p>This class keeps the set of sessions, opens and closes the pool, and passes the lease's events and the periodic
@@ -146,11 +146,17 @@ final class ServerPool implements LeaseHolder {
         activity.joined(session.status());
     }
 
-    /** What to report at a login with these settings; empty if that is unknown or the writer is unavailable. */
-    Optional<Map<String, String>> startupParameters(Settings base) {
+    /**
+     * The cached answer to a login. It is empty if the writer is unavailable, or if the role has no connection, which
+     * leaves nothing but a new one to show that the role may still connect.
+     */
+    Optional<SharedValues.Welcome> welcome(ClientRole role, Settings base) {
         return !lease.isHeld() || freeze.holdsTransactions()
                 ? Optional.empty()
-                : context.shared().values().welcome(base);
+                : context.shared()
+                        .values()
+                        .welcome(role.name(), base)
+                        .filter(known -> role.isOwner() || !connections.of(role).isEmpty());
     }
 
     void leave(PooledSession session) {
@@ -310,6 +316,7 @@ final class ServerPool implements LeaseHolder {
         activity.checkQuiet();
         traffic.publish();
         dispatcher.expireWaits(nowNanos);
+        dispatcher.limits().onTick(nowNanos);
         endIdleTransactions(nowNanos);
         connections.dropIdleLongerThan(context.limits().serverIdle(), nowNanos);
         dispatcher.serve();

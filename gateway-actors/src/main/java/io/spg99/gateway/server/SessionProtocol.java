@@ -30,6 +30,7 @@ final class SessionProtocol implements BackendStream.Listener {
 
     SessionProtocol(
             SharedSessionData shared,
+            String role,
             int preparedPerServer,
             boolean dedicated,
             boolean replicates,
@@ -42,7 +43,7 @@ final class SessionProtocol implements BackendStream.Listener {
         this.state = state;
         this.output = output;
         requests = new ClientRequests(
-                shared, preparedPerServer, carried, memory, dedicated, replicates, tracker, responses, answers);
+                shared, role, preparedPerServer, carried, memory, dedicated, replicates, tracker, responses, answers);
         effects = requests.effects();
     }
 

@@ -11,12 +11,12 @@ import org.slf4j.LoggerFactory;
  * JOINING    -- startup parameters are known ------------------------> IDLE
  * JOINING    -- they are not, or the session is dedicated -----------> WAITING
  * IDLE       -- a request finds no free connection; listens again ---> WAITING
- * IDLE, WAITING -- gets a connection that differs from the session --> RESTORING
+ * IDLE, WAITING -- gets a connection to be checked or restored ------> RESTORING
  * IDLE, WAITING -- gets a connection that matches it ----------------> ACTIVE
  * WAITING    -- request cancelled; a listener's database sleeps -----> IDLE
  * RESTORING  -- restored --------------------------------------------> ACTIVE
  * RESTORING  -- its role cannot be set ------------------------------> IDLE
- * RESTORING  -- connection lost -------------------------------------> WAITING
+ * RESTORING  -- connection lost, outdated or not restorable ---------> WAITING
  * ACTIVE     -- transaction ended, not pinned; idle connection lost -> IDLE
  * ACTIVE     -- a listener's connection is lost ---------------------> WAITING
  * ACTIVE     -- a setting, statement or sequence must be put right --> RESTORING
@@ -38,7 +38,7 @@ final class SessionState {
         IDLE,
         /** The session waits for a server connection. */
         WAITING,
-        /** The Gateway restores the session's state on its server connection. */
+        /** The Gateway checks the login of the session's server connection, or restores the session's state there. */
         RESTORING,
         /** The client uses its server connection, or is pinned to it between transactions. */
         ACTIVE,

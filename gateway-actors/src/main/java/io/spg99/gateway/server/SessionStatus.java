@@ -7,6 +7,7 @@ import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** A read-only view of a client session, from which the pool, the admin console and the session itself decide. */
@@ -16,6 +17,7 @@ final class SessionStatus {
     private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
 
     private final ClientConnection connection;
+    private final ClientRole role;
     private final Map<String, String> parameters;
     private final boolean dedicated;
     private final boolean counted;
@@ -29,6 +31,7 @@ final class SessionStatus {
 
     SessionStatus(
             ClientConnection connection,
+            ClientRole role,
             Map<String, String> parameters,
             boolean dedicated,
             CarriedSession carried,
@@ -38,6 +41,7 @@ final class SessionStatus {
             SessionProtocol protocol,
             ListenState listen) {
         this.connection = connection;
+        this.role = role;
         this.parameters = parameters;
         this.dedicated = dedicated;
         this.carried = carried;
@@ -53,6 +57,10 @@ final class SessionStatus {
 
     String id() {
         return connection.id;
+    }
+
+    ClientRole role() {
+        return role;
     }
 
     /** The startup packet, as a dedicated backend gets it. */
@@ -79,7 +87,7 @@ final class SessionStatus {
 
     /** How well a free server connection suits a session, from worst to best. */
     enum Fit {
-        /** The session would notice what other sessions have left there. */
+        /** It belongs to another role, or the session would notice what other sessions have left there. */
         UNUSABLE,
         /** Settings or statements must be restored, which takes round trips. */
         NEEDS_RESTORE,
@@ -88,7 +96,7 @@ final class SessionStatus {
     }
 
     Fit fit(ServerConnection server) {
-        if (!carried.suits(server.state())) {
+        if (!server.role().name().equals(role.name()) || !carried.suits(server.state())) {
             return Fit.UNUSABLE;
         }
         if (!carried.matches(server.state())) {
@@ -223,6 +231,7 @@ final class SessionStatus {
                 tls == null ? "" : tls.engine().getSession().getProtocol(),
                 parameters.getOrDefault("application_name", ""),
                 dedicated,
-                carried.held().stream().map(PinReason::label).toList());
+                carried.held().stream().map(PinReason::label).toList(),
+                Optional.of(role.name()));
     }
 }

@@ -3,11 +3,19 @@ package io.spg99.gateway.server;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The sessions that wait for a server connection, first come, first served, and the limits of their wait. */
+/**
+ * The sessions that wait for a server connection, and the limits of their wait. The sessions of one role are served in
+ * the order of their arrival. Roles take turns, so that a role that gets no connection does not block the others.
+ */
 final class WaitQueue {
 
     /** Why sessions wait. */
@@ -34,6 +42,10 @@ final class WaitQueue {
 
     private final PoolContext context;
     private final LinkedHashSet<PooledSession> waiting = new LinkedHashSet<>();
+    /** The same sessions by {@link ClientRole#group}. The role that was served last comes last. */
+    private final LinkedHashMap<String, LinkedHashSet<PooledSession>> groups = new LinkedHashMap<>();
+    /** Those of them that have LISTEN channels. */
+    private final Set<PooledSession> listeners = new HashSet<>();
     /** The last tick at which the database was unavailable. The wait for a free connection counts only from then. */
     private long unavailableNanos = System.nanoTime();
 
@@ -43,36 +55,79 @@ final class WaitQueue {
 
     /** A listener goes first, because it must listen again before another session can notify. */
     void add(PooledSession session) {
+        LinkedHashSet<PooledSession> group = groups.computeIfAbsent(groupOf(session), name -> new LinkedHashSet<>());
         if (session.status().listens()) {
             waiting.addFirst(session);
+            group.addFirst(session);
+            listeners.add(session);
         } else {
             waiting.add(session);
+            group.add(session);
         }
     }
 
     void remove(PooledSession session) {
-        waiting.remove(session);
+        if (waiting.remove(session)) {
+            listeners.remove(session);
+            groups.computeIfPresent(
+                    groupOf(session), (name, group) -> group.remove(session) && group.isEmpty() ? null : group);
+        }
+    }
+
+    /** Removes a session that gets a connection. The other roles come first from now on. */
+    void served(PooledSession session) {
+        remove(session);
+        LinkedHashSet<PooledSession> group = groups.get(groupOf(session));
+        if (group != null) {
+            groups.putLast(groupOf(session), group);
+        }
+    }
+
+    private static String groupOf(PooledSession session) {
+        return session.status().role().group();
     }
 
     boolean isEmpty() {
         return waiting.isEmpty();
     }
 
-    int size() {
-        return waiting.size();
+    /** The roles that have waiting sessions, in the order in which they are to be served. */
+    List<ClientRole> roles() {
+        List<ClientRole> roles = new ArrayList<>(groups.size());
+        groups.values().forEach(group -> roles.add(group.getFirst().status().role()));
+        return roles;
     }
 
-    PooledSession first() {
-        return waiting.getFirst();
+    int sizeOf(ClientRole role) {
+        Set<PooledSession> group = groups.get(role.group());
+        return group == null ? 0 : group.size();
+    }
+
+    @Nullable
+    PooledSession firstOf(ClientRole role) {
+        LinkedHashSet<PooledSession> group = groups.get(role.group());
+        return group == null ? null : group.getFirst();
+    }
+
+    /** Whether a session of these roles waits to listen again. */
+    boolean hasListener(Predicate<ClientRole> roles) {
+        return !listeners.isEmpty()
+                && listeners.stream()
+                        .anyMatch(session -> roles.test(session.status().role()));
     }
 
     List<PooledSession> snapshot() {
         return List.copyOf(waiting);
     }
 
-    /** The sessions that wait for a shared connection, and not for one of their own. */
-    List<PooledSession> sharing() {
-        return waiting.stream().filter(session -> !session.status().dedicated()).toList();
+    /** The sessions of this role that wait for a shared connection, and not for one of their own. */
+    List<PooledSession> sharing(ClientRole role) {
+        Set<PooledSession> group = groups.get(role.group());
+        return group == null
+                ? List.of()
+                : group.stream()
+                        .filter(session -> !session.status().dedicated())
+                        .toList();
     }
 
     /** Whether a sleeping database must wake for any of these sessions. */
@@ -87,10 +142,11 @@ final class WaitQueue {
                 .orElse(0);
     }
 
-    /** How many sessions at the head of the queue have waited for longer than this. */
-    int countLongerThan(Duration delay) {
+    /** How many sessions of these roles at the head of the queue have waited for longer than this. */
+    int countLongerThan(Duration delay, Predicate<ClientRole> roles) {
         return (int) waiting.stream()
                 .takeWhile(session -> session.status().waitedNanos() > delay.toNanos())
+                .filter(session -> roles.test(session.status().role()))
                 .count();
     }
 

@@ -1,6 +1,5 @@
 package io.spg99.gateway.session;
 
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +53,6 @@ public record BackendReport(
 
     /** Empty if it is of another version, or damaged. */
     public static Optional<BackendReport> parse(String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         int flags = text.indexOf("flags=");
         int end = flags < 0 ? -1 : text.indexOf(' ', flags);
         if (!text.startsWith(VERSION) || end < 0) {
@@ -67,9 +65,13 @@ public record BackendReport(
             NUMBER.matcher(text.substring(0, flags))
                     .results()
                     .forEach(number -> numbers.put(number.group(1), Long.parseLong(number.group(2))));
-            int at = end + 1; // the head is ASCII: characters are bytes
-            while (at < bytes.length) {
-                at = entry(bytes, at, settings, replaced);
+            for (ReportEntry entry : ReportEntry.parseAll(text.substring(end + 1))) {
+                switch (entry.kind()) {
+                    case 's', 'c' -> settings.put(entry.name(), entry.value());
+                    case 'r' -> settings.put(entry.name(), Settings.EMPTIED);
+                    case 'd' -> replaced.put(Settings.folded(entry.name()), entry.value());
+                    default -> throw new NumberFormatException("unknown kind of entry");
+                }
             }
         } catch (IndexOutOfBoundsException | NumberFormatException e) {
             return Optional.empty();
@@ -88,35 +90,5 @@ public record BackendReport(
                 held.indexOf('X') > 0,
                 Settings.of(settings),
                 Map.copyOf(replaced)));
-    }
-
-    /** @return where the next one begins */
-    private static int entry(byte[] bytes, int at, Map<String, String> settings, Map<String, String> replaced) {
-        int comma = indexOf(bytes, ',', at);
-        int colon = indexOf(bytes, ':', comma);
-        int nameBytes = Integer.parseInt(ascii(bytes, at + 1, comma));
-        int valueBytes = Integer.parseInt(ascii(bytes, comma + 1, colon));
-        int valueAt = colon + 1 + nameBytes;
-        String name = new String(bytes, colon + 1, nameBytes, StandardCharsets.UTF_8);
-        String value = new String(bytes, valueAt, valueBytes, StandardCharsets.UTF_8);
-        switch (bytes[at]) {
-            case 's', 'c' -> settings.put(name, value);
-            case 'r' -> settings.put(name, Settings.EMPTIED);
-            case 'd' -> replaced.put(Settings.folded(name), value);
-            default -> throw new NumberFormatException("unknown kind of entry");
-        }
-        return valueAt + valueBytes;
-    }
-
-    private static String ascii(byte[] bytes, int from, int to) {
-        return new String(bytes, from, to - from, StandardCharsets.US_ASCII);
-    }
-
-    private static int indexOf(byte[] bytes, char wanted, int from) {
-        int at = from;
-        while (bytes[at] != wanted) {
-            at++;
-        }
-        return at;
     }
 }

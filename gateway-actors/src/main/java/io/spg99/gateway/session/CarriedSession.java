@@ -207,6 +207,11 @@ public final class CarriedSession {
                 "SELECT " + settings.restored(parameter).call());
     }
 
+    /** Whether the step removes a setting that this session does not have. */
+    public boolean removesForeignSetting(Step step) {
+        return step.kind() == Step.Kind.SETTING && !settings.has(step.name());
+    }
+
     /** It could not be done there. Stock PostgreSQL would live on with what it has; so does the session, without it. */
     public void refused(Step step) {
         switch (step.kind()) {
@@ -401,7 +406,12 @@ public final class CarriedSession {
         updatePins();
     }
 
-    /** What new sessions begin with is another now; this one keeps what it began with. */
+    /** A login trigger has made these settings, which take precedence over those of the startup packet. */
+    public void beginWith(Settings triggered) {
+        settingsAre(triggered.over(settings));
+    }
+
+    /** Defaults have changed. The session keeps these values, which it began with. */
     public void keepDefaults(Map<String, String> replaced) {
         Settings before = Settings.of(replaced);
         base = interned.apply(base.over(before));

@@ -38,6 +38,8 @@ public final class SessionMemory {
         UNNAMED_STATEMENT,
         /** A large Parse that has arrived in part. */
         PARTIAL_PARSE,
+        /** The defaults of the role and the database, by which a session notices that they have changed. */
+        DEFAULTS,
         STARTUP_PARAMETERS,
         STATEMENT_NAMES;
 

@@ -110,6 +110,10 @@ public final class Settings {
         return value == null ? "RESET " + MIN_LSN : "SET " + MIN_LSN + " = " + literal(value);
     }
 
+    boolean has(String name) {
+        return values.containsKey(name);
+    }
+
     public Settings without(String name) {
         Map<String, String> left = new TreeMap<>(values);
         left.remove(name);

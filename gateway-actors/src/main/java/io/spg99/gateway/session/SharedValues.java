@@ -3,6 +3,7 @@ package io.spg99.gateway.session;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -17,8 +18,17 @@ public final class SharedValues {
     private final BoundedCache<Settings, Settings> settings = new BoundedCache<>();
     private final BoundedCache<Map<String, String>, Map<String, String>> reported = new BoundedCache<>();
 
-    /** What a client with these settings is shown at login; valid for one generation. */
-    private final BoundedCache<Settings, Map<String, String>> welcomes = new BoundedCache<>();
+    /**
+     * The answer to a login.
+     *
+     * @param roleId the role's OID; empty if the server does not report logins
+     */
+    public record Welcome(Map<String, String> parameters, OptionalLong roleId) {}
+
+    private record Login(String role, Settings base) {}
+
+    /** Valid for one generation. */
+    private final BoundedCache<Login, Welcome> welcomes = new BoundedCache<>();
 
     /** Parameters that may have been set, for backends that do not report: PostgreSQL does not list them. */
     private final Set<String> customNames = new LinkedHashSet<>();
@@ -47,15 +57,16 @@ public final class SharedValues {
         return only(changed);
     }
 
-    public Optional<Map<String, String>> welcome(Settings base) {
-        return Optional.ofNullable(welcomes.get(base));
+    /** The last answer to a login of this role with these startup settings. */
+    public Optional<Welcome> welcome(String role, Settings base) {
+        return Optional.ofNullable(welcomes.get(new Login(role, base)));
     }
 
-    public void learnWelcome(Settings base, Map<String, String> shown) {
-        welcomes.put(base, shown, base.bytes() + Settings.bytes(shown));
+    public void learnWelcome(String role, Settings base, Welcome welcome) {
+        welcomes.put(new Login(role, base), welcome, base.bytes() + Settings.bytes(welcome.parameters()));
     }
 
-    /** Another generation, or other defaults. */
+    /** The generation, a role or a default has changed. */
     public void forgetWelcomes() {
         welcomes.clear();
     }

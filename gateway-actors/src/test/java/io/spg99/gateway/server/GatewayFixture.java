@@ -19,8 +19,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -58,6 +60,11 @@ final class GatewayFixture {
     /** Of the database. */
     volatile PoolMode poolMode = PoolMode.TRANSACTION;
 
+    volatile PoolMode rolePoolMode = PoolMode.TRANSACTION;
+
+    /** The roles that can log in beside the owner, with the same password. */
+    final Set<String> roles = ConcurrentHashMap.newKeySet();
+
     GatewayFixture(TestPostgres postgres, String overrides) throws Exception {
         this(postgres, overrides, (actors, databases) -> databases);
     }
@@ -67,6 +74,9 @@ final class GatewayFixture {
             TestPostgres postgres, String overrides, BiFunction<ActorTestKit, FakeDatabases, DatabaseLeases> leases)
             throws Exception {
         this.postgres = postgres;
+        if (!postgres.userIsOwner()) {
+            roles.add(TestPostgres.USER);
+        }
         databases = new FakeDatabases(postgres.port());
         this.leases = leases.apply(actors, databases);
         server = start(overrides);
@@ -152,9 +162,7 @@ final class GatewayFixture {
         return new TenantDirectory() {
             @Override
             public CompletionStage<Optional<Tenant>> find(String user) {
-                return directoryDown || nodeEnded.isDone()
-                        ? down()
-                        : oneTenant(poolMode, allowed).find(user);
+                return directoryDown || nodeEnded.isDone() ? down() : CompletableFuture.completedFuture(login(user));
             }
 
             @Override
@@ -168,22 +176,30 @@ final class GatewayFixture {
         };
     }
 
-    static TenantDirectory oneTenant(PoolMode poolMode) {
-        return oneTenant(poolMode, AddressRanges.NONE);
+    private Optional<TenantDirectory.Tenant> login(String user) {
+        TenantDirectory.Database served = new TenantDirectory.Database(
+                "db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed, false, true, rolePoolMode, !roles.isEmpty());
+        return user.equals(postgres.owner()) || roles.contains(user)
+                ? Optional.of(tenant(user, postgres.owner(), served))
+                : Optional.empty();
     }
 
-    private static TenantDirectory oneTenant(PoolMode poolMode, AddressRanges allowed) {
-        TenantDirectory.Tenant tenant = new TenantDirectory.Tenant(
+    static TenantDirectory oneTenant(PoolMode poolMode) {
+        TenantDirectory.Tenant tenant = tenant(
                 TestPostgres.USER,
-                VERIFIER.toStored(),
-                Map.of(
-                        TestPostgres.DATABASE,
-                        new TenantDirectory.Database(
-                                "db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed, false, true),
-                        PARENT,
-                        new TenantDirectory.Database("db-0", poolMode)));
+                TestPostgres.USER,
+                new TenantDirectory.Database(
+                        "db-1", poolMode, Optional.of(BRANCH_VERIFIER), AddressRanges.NONE, false, true));
         return user -> CompletableFuture.completedFuture(
                 user.equals(tenant.pgUser()) ? Optional.of(tenant) : Optional.empty());
+    }
+
+    private static TenantDirectory.Tenant tenant(String user, String owner, TenantDirectory.Database served) {
+        return new TenantDirectory.Tenant(
+                user,
+                VERIFIER.toStored(),
+                Map.of(TestPostgres.DATABASE, served, PARENT, new TenantDirectory.Database("db-0", served.poolMode())),
+                owner);
     }
 
     Properties properties() {

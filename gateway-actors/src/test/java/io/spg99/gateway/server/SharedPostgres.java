@@ -5,16 +5,19 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** One PostgreSQL for all test classes of a run, started by the first that asks for it. */
+/**
+ * One PostgreSQL for all test classes of a run, started by the first that asks for it. The classes that are marked
+ * {@link AsAnotherRole} share a second one.
+ */
 final class SharedPostgres implements ParameterResolver {
 
     /** Closed by JUnit at the end of the run. */
     private static final class Running implements AutoCloseable {
         private final TestPostgres postgres;
 
-        Running() {
+        Running(boolean anotherOwner) {
             try {
-                postgres = new TestPostgres();
+                postgres = anotherOwner ? TestPostgres.ownedByAnotherRole() : new TestPostgres();
             } catch (Exception e) {
                 throw new ParameterResolutionException("PostgreSQL does not start", e);
             }
@@ -37,9 +40,10 @@ final class SharedPostgres implements ParameterResolver {
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        boolean anotherOwner = context.getRequiredTestClass().isAnnotationPresent(AsAnotherRole.class);
         return context.getRoot()
                 .getStore(ExtensionContext.Namespace.create(SharedPostgres.class))
-                .getOrComputeIfAbsent(Running.class, type -> new Running(), Running.class)
+                .getOrComputeIfAbsent(anotherOwner, Running::new, Running.class)
                 .postgres;
     }
 }

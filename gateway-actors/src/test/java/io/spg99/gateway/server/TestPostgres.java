@@ -24,6 +24,7 @@ final class TestPostgres {
 
     private final TestServers servers = TestServers.shared();
     private final GatewayCertificates certificates;
+    private final String owner;
     private RunningPostgres server;
 
     TestPostgres() throws Exception {
@@ -32,10 +33,16 @@ final class TestPostgres {
 
     /** @param reports backends say what their sessions hold, as those of computes do, if the library was built */
     TestPostgres(boolean reports) throws Exception {
-        this(reports, Optional.empty());
+        this(reports, Optional.empty(), USER);
     }
 
-    private TestPostgres(boolean reports, Optional<GatewayCertificates> issued) throws Exception {
+    /** A server whose database has another owner. {@link #USER} may create objects there. */
+    static TestPostgres ownedByAnotherRole() throws Exception {
+        return new TestPostgres(true, Optional.empty(), "tnt_other");
+    }
+
+    private TestPostgres(boolean reports, Optional<GatewayCertificates> issued, String owner) throws Exception {
+        this.owner = owner;
         Path files = servers.directory("gateway");
         certificates = issued.isPresent() ? issued.get() : GatewayCertificates.issue(files);
         Optional<Path> library = reports ? NativeLibrary.install("spg99_session", files) : Optional.empty();
@@ -45,16 +52,33 @@ final class TestPostgres {
         try (Connection admin = admin();
                 Statement statement = admin.createStatement()) {
             statement.execute("CREATE ROLE " + USER + " LOGIN REPLICATION");
-            statement.execute("CREATE DATABASE " + DATABASE + " OWNER " + USER);
+            if (!userIsOwner()) {
+                statement.execute("CREATE ROLE " + owner + " LOGIN");
+            }
+            statement.execute("CREATE DATABASE " + DATABASE + " OWNER " + owner);
+            statement.execute("GRANT CREATE ON DATABASE " + DATABASE + " TO " + USER);
+        }
+        if (!userIsOwner()) {
+            try (Connection admin = adminOf(DATABASE)) {
+                GatewayFixture.execute(admin, "GRANT CREATE ON SCHEMA public TO " + USER);
+            }
         }
     }
 
     /** Starts an empty hot standby that the same Gateways can use. It receives no WAL, so its position stays the same. */
     TestPostgres newStandby() throws Exception {
-        TestPostgres standby = new TestPostgres(true, Optional.of(certificates));
+        TestPostgres standby = new TestPostgres(true, Optional.of(certificates), owner);
         standby.server.stop(PostgresProcess.Stop.FAST);
         standby.server = servers.startAsStandby(standby.server.pgdata());
         return standby;
+    }
+
+    String owner() {
+        return owner;
+    }
+
+    boolean userIsOwner() {
+        return owner.equals(USER);
     }
 
     int port() {
@@ -108,7 +132,7 @@ final class TestPostgres {
                 hostnossl all postgres,%s 127.0.0.1/32 trust
                 hostssl all all all cert map=gateway
                 """.formatted(USER));
-        Files.writeString(data.resolve("pg_ident.conf"), "gateway spg99-gateway " + USER + "\n");
+        Files.writeString(data.resolve("pg_ident.conf"), "gateway spg99-gateway all\n");
     }
 
     void stop() throws IOException {

@@ -25,7 +25,8 @@ abstract class TwoServerConnections {
     void start(TestPostgres shared) throws Exception {
         postgres = shared;
         gateway = new GatewayFixture(postgres, "wake-notice-after = 60s");
-        gateway.databases.serverConnections(2);
+        // A role that is not alone leaves one connection to the others.
+        gateway.databases.serverConnections(postgres.userIsOwner() ? 2 : 3);
         gateway.databases.awake();
     }
 

@@ -1,0 +1,7 @@
+package io.spg99.gateway.server;
+
+import io.spg99.testing.rules.Slow;
+
+@Slow
+@AsAnotherRole
+class MigrationAsRoleTest extends MigrationTest {}

@@ -1,0 +1,111 @@
+package io.spg99.gateway.server;
+
+import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.gateway.server.GatewayFixture.query;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.Executable;
+
+/** The base of tests with clients of several roles. Each test has its own Gateway and its own roles. */
+@ExtendWith(SharedPostgres.class)
+abstract class RolesFixture {
+
+    static final String OWNER = TestPostgres.USER;
+
+    /** The lease's limit, of which one connection is the reserve. */
+    static final int LIMIT = 6;
+
+    private static final AtomicInteger NUMBERS = new AtomicInteger();
+
+    TestPostgres postgres;
+    GatewayFixture gateway;
+    String web;
+    String report;
+
+    final ExecutorService background = Executors.newCachedThreadPool();
+    private final List<Connection> open = new CopyOnWriteArrayList<>();
+
+    @BeforeEach
+    void start(TestPostgres shared) throws Exception {
+        postgres = shared;
+        gateway = new GatewayFixture(postgres, "");
+        gateway.databases.serverConnections(LIMIT);
+        gateway.databases.awake();
+        web = newRole();
+        report = newRole();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (Connection connection : open) {
+            connection.abort(Runnable::run);
+        }
+        gateway.stop();
+        background.shutdownNow();
+    }
+
+    String newRole() throws SQLException {
+        String role = "role_" + NUMBERS.incrementAndGet();
+        postgres.admin("CREATE ROLE " + role + " LOGIN");
+        gateway.roles.add(role);
+        return role;
+    }
+
+    Connection connect(String role, String... keysAndValues) throws SQLException {
+        Properties properties = TwoServerConnections.with(gateway.properties(), keysAndValues);
+        properties.setProperty("user", role);
+        Connection connection = gateway.connect(properties);
+        open.add(connection);
+        return connection;
+    }
+
+    /** Returns a client that holds a server connection until it commits. */
+    Connection inTransaction(String role) throws SQLException {
+        Connection client = connect(role);
+        execute(client, "BEGIN");
+        return client;
+    }
+
+    /** Runs a statement past the Gateway, which learns of it as little as of one at another Gateway. */
+    void elsewhere(String sql) throws SQLException {
+        try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
+            execute(admin, sql);
+        }
+    }
+
+    int backendsOf(String role) throws SQLException {
+        try (Connection admin = postgres.admin()) {
+            return Integer.parseInt(
+                    query(admin, "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + role + "'"));
+        }
+    }
+
+    static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
+                .until(condition);
+    }
+
+    static void assertFails(String state, String text, Executable action) {
+        SQLException error = assertThrows(SQLException.class, action);
+        assertEquals(state, error.getSQLState(), error.toString());
+        assertTrue(error.toString().contains(text), error.toString());
+    }
+}

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.Rounds;
 import io.spg99.tests.Limits;
+import io.spg99.tests.RoleClients;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.HttpProbe;
 import io.spg99.tests.process.Metrics;
@@ -40,6 +41,9 @@ final class PlannedWork {
     private static final Duration FREEZE = Duration.ofSeconds(10);
     private static final Duration FREEZE_PAUSE = Duration.ofSeconds(5);
     private static final Pattern SYSTEM_START = Pattern.compile("the system database starts after generation (\\d+)");
+
+    /** Few enough that the database does not change its size, which would move it before the drain does. */
+    private static final int ROLE_CLIENTS_AT_ONCE = 5;
 
     /** What a client is told whose transaction was on a lost writer. */
     private static final Set<String> WRITER_LOST = Set.of("57P01", "08007");
@@ -87,21 +91,21 @@ final class PlannedWork {
         }
     }
 
-    /** Drains the machine with the most databases, and checks that some return to it once they sleep. */
+    /**
+     * Drains the machine with the most databases, and checks that some return to it once they sleep. One of them also
+     * has 500 clients of five roles.
+     */
     void drainAndUndrain() throws Exception {
         int machine;
         try {
             startLedgers(ThreeMachines.ALL.getLast());
             List<Integer> before = writers(ThreeMachines.ALL.getLast());
             machine = Collections.max(before, Comparator.comparingInt(one -> Collections.frequency(before, one)));
-            long handoffs = completedHandoffs();
-            cluster.type(1, "spg99 nodes drain " + ThreeMachines.name(machine));
-            awaitProgress();
-            assertFalse(writers(machine).contains(machine));
-            Awaitility.await("each database has moved by a handoff")
-                    .atMost(Limits.HANG)
-                    .until(() -> completedHandoffs() >= handoffs + Collections.frequency(before, machine));
-            requireAtMost(RESTART_PAUSE, List.of(longestPause("drain of db" + machine)));
+            try (RoleClients roles = roleClients(
+                    DATABASES.get(before.indexOf(machine)), others(machine).getFirst())) {
+                roles.connect();
+                roles.checkDuring(() -> drain(machine, Collections.frequency(before, machine)));
+            }
             verifyLedgers(Set.of());
         } finally {
             closeLedgers();
@@ -112,6 +116,26 @@ final class PlannedWork {
         Awaitility.await("a sleeping database has moved to db" + machine)
                 .atMost(Limits.HANG)
                 .until(() -> all.stream().anyMatch(database -> cluster.writersMachine(1, database) == machine));
+    }
+
+    private void drain(int machine, int databases) throws Exception {
+        long handoffs = completedHandoffs();
+        ledgers.forEach(Ledger::takeLongestGap);
+        cluster.type(1, "spg99 nodes drain " + ThreeMachines.name(machine));
+        awaitProgress();
+        assertFalse(writers(machine).contains(machine));
+        Awaitility.await("each database has moved by a handoff")
+                .atMost(Limits.HANG)
+                .until(() -> completedHandoffs() >= handoffs + databases);
+        requireAtMost(RESTART_PAUSE, List.of(longestPause("drain of db" + machine)));
+    }
+
+    private RoleClients roleClients(String database, int gateway) {
+        return new RoleClients(
+                cluster.jdbcUrl(database, gateway),
+                cluster.dsn().json().path("user").asText(),
+                cluster.dsn().json().path("password").asText(),
+                ROLE_CLIENTS_AT_ONCE);
     }
 
     private long completedHandoffs() throws IOException {

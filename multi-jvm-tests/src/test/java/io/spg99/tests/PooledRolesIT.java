@@ -1,0 +1,167 @@
+package io.spg99.tests;
+
+import static io.spg99.tests.FirstColumn.text;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.DevProcess;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Applications that log in with roles of their own are pooled as the owner is. */
+@Slow
+@ExtendWith(SharedDev.class)
+class PooledRolesIT {
+
+    private static final AtomicInteger DATABASES = new AtomicInteger();
+    private static final String PASSWORD = "password-of-web";
+
+    private final String name = "pooled_roles_" + DATABASES.incrementAndGet();
+    private DevProcess dev;
+    private ScratchDatabases databases;
+
+    @BeforeEach
+    void create(DevProcess shared) throws SQLException {
+        dev = shared;
+        databases = new ScratchDatabases(dev);
+        databases.add(name, "{\"size\":\"L1\",\"autoscale\":false}");
+        databases.execute(name, "CREATE USER web PASSWORD '" + PASSWORD + "'");
+    }
+
+    @AfterEach
+    void delete() {
+        databases.close();
+    }
+
+    private Connection web(String database) throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(database), "web." + dev.user(), PASSWORD);
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private void set(String json) {
+        assertEquals(200, dev.api().call("PATCH", databases.path(name), json).status());
+    }
+
+    private void await(String field, String value) {
+        dev.api()
+                .awaitDatabase(
+                        dev.get("tenant"),
+                        name,
+                        Limits.HANG,
+                        now -> now.path(field).asText().equals(value));
+    }
+
+    private void scaleToL2() {
+        assertEquals(
+                202,
+                dev.api()
+                        .post(databases.path(name) + "/scale", "{\"profile\":\"L2\"}")
+                        .status());
+        await("current_profile", "L2");
+    }
+
+    @Test
+    void given500ClientsOfFiveRoles_whenTheDatabaseSleepsAndChangesItsSize_thenEachSeesOnlyItsOwn() throws Exception {
+        try (RoleClients clients = new RoleClients(dev.jdbcUrl(name), dev.user(), dev.password(), 500)) {
+            clients.connect();
+            assertEquals(dev.user(), databases.query(name, "SELECT session_user"));
+
+            set("{\"idle_timeout\":\"1s\"}");
+            await("state", "stopped");
+            set("{\"idle_timeout\":\"5m\"}");
+            clients.check();
+
+            clients.checkDuring(this::scaleToL2);
+        }
+    }
+
+    @Test
+    void givenRolePoolModeSession_thenLaterLoginsOfARoleHaveConnectionsOfTheirOwn() throws Exception {
+        try (Connection before = web(name)) {
+            set("{\"role_pool_mode\":\"session\"}");
+
+            Awaitility.await("session mode").atMost(Limits.HANG).until(() -> {
+                try (Connection after = web(name)) {
+                    return text(after, "SHOW spg99.session_kind").equals("dedicated");
+                }
+            });
+            assertEquals("shared", text(before, "SHOW spg99.session_kind"));
+            assertEquals("shared", databases.query(name, "SHOW spg99.session_kind"));
+        }
+    }
+
+    @Test
+    void givenSqlOverHttpAsARole_thenItSharesAConnectionWithTheRolesOtherClients() throws Exception {
+        try (Connection other = web(name);
+                HttpClient http = HttpClient.newHttpClient()) {
+            String state = "SELECT session_user || ' ' || pg_backend_pid() AS v";
+            HttpRequest request = HttpRequest.newBuilder(URI.create(dev.get("api_url") + "/sql"))
+                    .header(
+                            "Neon-Connection-String",
+                            "postgres://web.%s:%s@example.com/%s".formatted(dev.user(), PASSWORD, name))
+                    .POST(HttpRequest.BodyPublishers.ofString("{\"query\":\"" + state + "\"}"))
+                    .build();
+
+            JsonNode answer = new ObjectMapper()
+                    .readTree(http.send(request, HttpResponse.BodyHandlers.ofString())
+                            .body());
+
+            assertEquals(text(other, state), answer.at("/rows/0/v").asText(), answer::toString);
+        }
+    }
+
+    @Test
+    void givenARolesReadSession_thenItMovesWithItsState_andLaterLoginsAtAReplicaHaveNewDefaults() throws Exception {
+        String state =
+                "SELECT concat_ws(' ', session_user, current_setting('bytea_output'), current_setting('work_mem'))";
+        try (Connection reader = web(name + ".read")) {
+            execute(reader, "SET work_mem = '7MB'");
+            set("{\"replicas\":1}");
+            awaitTrue(reader, "SELECT pg_is_in_recovery()");
+            assertEquals("web hex 7MB", text(reader, state));
+
+            String lsn = databases.execute(name, "ALTER ROLE web SET bytea_output = escape");
+            awaitTrue(reader, "SELECT pg_last_wal_replay_lsn() >= '" + lsn + "'");
+            try (Connection later = web(name + ".read")) {
+                assertEquals(
+                        "escape true",
+                        text(later, "SELECT current_setting('bytea_output') || ' ' || pg_is_in_recovery()"));
+            }
+
+            scaleToL2();
+            set("{\"replicas\":0}");
+            awaitTrue(reader, "SELECT NOT pg_is_in_recovery()");
+            assertEquals("web hex 7MB", text(reader, state));
+            assertEquals(
+                    "25006",
+                    assertThrows(SQLException.class, () -> execute(reader, "BEGIN READ WRITE"))
+                            .getSQLState());
+        }
+    }
+
+    private static void awaitTrue(Connection connection, String condition) {
+        Awaitility.await(condition)
+                .atMost(Limits.HANG)
+                .until(() -> text(connection, condition).equals("t"));
+    }
+}

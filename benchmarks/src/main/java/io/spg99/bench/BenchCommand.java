@@ -29,6 +29,7 @@ import picocli.CommandLine.Spec;
             ReadersBench.class,
             RedoBench.class,
             RemoteBench.class,
+            RolesBench.class,
             ScaleBench.class,
             StorageBench.class,
             StormBench.class,

@@ -1,0 +1,130 @@
+package io.spg99.bench;
+
+import io.spg99.tests.process.DevProcess;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * TPC-B through the Gateway as five roles, beside the same load as the owner alone. Both sides run five pgbench
+ * processes with the same number of clients, so only the logins differ.
+ */
+@Command(
+        name = "roles",
+        footer = "spg99 bench roles --clients-per-role 4,40",
+        description = "TPC-B as five roles, beside the same clients as the owner.",
+        mixinStandardHelpOptions = true)
+final class RolesBench extends Benchmark {
+
+    private static final int ROLES = 5;
+    private static final String PASSWORD = "password-of-a-benchmark";
+
+    @Option(names = "--scale", defaultValue = "10", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale;
+
+    @Option(
+            names = "--clients-per-role",
+            defaultValue = "4,40",
+            split = ",",
+            description = "Clients of each of the five pgbench processes (default: ${DEFAULT-VALUE}).")
+    private List<Integer> clientsPerRole;
+
+    @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "10",
+            description = "Length of each run, and of each side's warm-up (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
+    @Override
+    void measure(Path directory) throws Exception {
+        try (DevProcess dev = DevProcess.start(directory.resolve("dev"))) {
+            String path = "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
+            if (dev.api().call("PATCH", path, "{\"autoscale\":false}").status() != 200) {
+                throw new IllegalStateException("cannot turn autoscaling off");
+            }
+            PgBench owner = new PgBench("owner", CommitBench.gateway(dev));
+            owner.fill(scale);
+            List<PgBench> alone = Collections.nCopies(ROLES, owner);
+            List<PgBench> roles = createRoles(dev);
+            System.out.printf("TPC-B at scale %d, medians of %d rounds of %d s%n%n", scale, rounds, seconds);
+            System.out.printf("%8s %12s %16s %7s%n", "clients", "tps of owner", "tps of 5 roles", "ratio");
+            for (int clients : clientsPerRole) {
+                compare(alone, roles, clients);
+            }
+        }
+    }
+
+    private static List<PgBench> createRoles(DevProcess dev) throws SQLException {
+        List<PgBench> roles = new ArrayList<>();
+        try (Connection owner = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+                Statement statement = owner.createStatement()) {
+            for (int i = 1; i <= ROLES; i++) {
+                String role = "bench_" + i;
+                statement.execute("CREATE USER %1$s PASSWORD '%2$s'; GRANT ALL ON ALL TABLES IN SCHEMA public TO %1$s"
+                        .formatted(role, PASSWORD));
+                Map<String, String> login = new HashMap<>(CommitBench.gateway(dev));
+                login.put("PGUSER", role + "." + dev.user());
+                login.put("PGPASSWORD", PASSWORD);
+                roles.add(new PgBench(role, login));
+            }
+        }
+        return roles;
+    }
+
+    private void compare(List<PgBench> alone, List<PgBench> roles, int clients)
+            throws InterruptedException, ExecutionException {
+        tps(alone, clients);
+        tps(roles, clients);
+        double[] ofOwner = new double[rounds];
+        double[] ofRoles = new double[rounds];
+        for (int round = 0; round < rounds; round++) {
+            // The sides take turns in going first, because the tables age during the run.
+            if (round % 2 == 0) {
+                ofOwner[round] = tps(alone, clients);
+                ofRoles[round] = tps(roles, clients);
+            } else {
+                ofRoles[round] = tps(roles, clients);
+                ofOwner[round] = tps(alone, clients);
+            }
+        }
+        Arrays.sort(ofOwner);
+        Arrays.sort(ofRoles);
+        double owner = CommitBench.median(ofOwner);
+        double five = CommitBench.median(ofRoles);
+        System.out.printf("%8d %12.0f %16.0f %7.2f%n", ROLES * clients, owner, five, five / owner);
+    }
+
+    /** Runs all the processes at once, and adds their rates. */
+    private double tps(List<PgBench> processes, int clients) throws InterruptedException, ExecutionException {
+        List<Callable<PgBench.Result>> runs = processes.stream()
+                .<Callable<PgBench.Result>>map(
+                        bench -> () -> bench.run(clients, Duration.ofSeconds(seconds), List.of()))
+                .toList();
+        double sum = 0;
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            for (Future<PgBench.Result> run : threads.invokeAll(runs)) {
+                sum += run.get().tps();
+            }
+        }
+        return sum;
+    }
+}

@@ -206,6 +206,32 @@ class RoleSharesTest extends RolesFixture {
     }
 
     @Test
+    void givenARoleWhoseOnlyConnectionIsBusyOnAnotherThread_thenItsClientsTakeTurns() throws Exception {
+        gateway.stop();
+        gateway = new GatewayFixture(postgres, "io-threads = 2");
+        gateway.databases.awake();
+        gateway.roles.add(web);
+        elsewhere("ALTER ROLE " + web + " CONNECTION LIMIT 1");
+        Connection first = connect(web);
+        for (int i = 1; i < DatabasePools.CLIENTS_PER_THREAD; i++) {
+            connect(OWNER);
+        }
+        AtomicBoolean done = new AtomicBoolean();
+        Future<?> busy = background.submit(() -> {
+            while (!done.get()) {
+                execute(first, "SELECT pg_sleep(0.02)");
+            }
+            return null;
+        });
+        await("the role's connection", () -> backendsOf(web) == 1);
+
+        assertEquals(web, query(connect(web), "SELECT session_user"));
+
+        done.set(true);
+        busy.get(1, TimeUnit.MINUTES);
+    }
+
+    @Test
     void givenARefusedRoleFirstInTheQueue_thenTheOtherRolesLogIn() throws Exception {
         elsewhere("ALTER ROLE " + web + " NOLOGIN");
         gateway.databases.asleep();

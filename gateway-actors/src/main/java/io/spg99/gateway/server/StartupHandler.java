@@ -36,6 +36,9 @@ final class StartupHandler extends ByteToMessageDecoder {
     private static final SqlError TOO_MANY =
             new SqlError("53300", "sorry, too many clients already", "Retry in a few seconds.");
 
+    /** The first four bytes of a Terminate message. No startup packet has this length. */
+    private static final int TERMINATE_BEGINS = Protocol.TERMINATE << 24;
+
     private final ClientConnection connection;
     private final boolean admitted;
     private final StartupDecoder decoder;
@@ -44,8 +47,8 @@ final class StartupHandler extends ByteToMessageDecoder {
 
     private boolean encrypted;
     private boolean gssRequested;
-    /** It was here to cancel a query, and nothing else. */
-    private boolean cancels;
+    /** The client has sent a cancel request or a Terminate, so further input is ignored. */
+    private boolean finished;
 
     StartupHandler(ClientConnection connection, boolean admitted, boolean direct) {
         this.connection = connection;
@@ -57,13 +60,20 @@ final class StartupHandler extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-        if (connection.closing() || cancels) {
+        if (connection.closing() || finished) {
             in.skipBytes(in.readableBytes());
             return;
         }
         if (!admitted) {
             in.skipBytes(in.readableBytes());
             connection.fatal(TOO_MANY);
+            return;
+        }
+        if (in.readableBytes() >= Integer.BYTES && in.getInt(in.readerIndex()) == TERMINATE_BEGINS) {
+            // The client has given up. PostgreSQL sends no answer, and node-postgres would fail on one.
+            in.skipBytes(in.readableBytes());
+            finished = true;
+            ctx.close();
             return;
         }
         switch (decoder.decode(in)) {
@@ -113,7 +123,7 @@ final class StartupHandler extends ByteToMessageDecoder {
 
     /** The client is told nothing but the end of the connection, which comes when the request has been delivered. */
     private void onCancel(ChannelHandlerContext ctx, StartupPacket.CancelRequest cancel) {
-        cancels = true;
+        finished = true;
         connection.gateway.cancel(cancel.processId(), cancel.secretKey()).whenComplete((found, failure) -> {
             if (failure != null || !found) {
                 LOG.info(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.PooledByteBufAllocator;
 import io.spg99.testing.rules.Slow;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -225,6 +226,16 @@ class HostileClientsTest {
         String answer = client.message();
         assertTrue(answer.contains("C57014\nMcanceling authentication due to timeout"), answer);
         assertTrue(client.closed());
+    }
+
+    @Test
+    void givenTerminateAsTheFirstMessage_thenTheConnectionIsClosedWithoutAnAnswer() throws Exception {
+        start("");
+        try (RawClient client = raw()) {
+            client.send(new byte[] {'X', 0, 0, 0, 4});
+            assertThrows(EOFException.class, client::answer);
+        }
+        assertServes();
     }
 
     @Test

@@ -13,6 +13,7 @@
  *    logins.c          tells the agent which logins a transaction has changed
  *    login_triggers.c  tells the agent when a login trigger keeps the owner out
  *    parameters.c      stores an application's own parameters for databases, roles and functions
+ *    attributes.c      lets the owner give BYPASSRLS and CREATEDB to its roles
  *    restore.c         accepts statements of dumps that need a superuser but give the owner no new rights
  *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
  *    sources.c         limits where subscriptions connect to
@@ -115,13 +116,22 @@ change_owner_of_event_trigger(const AlterOwnerStmt *statement)
 
 /*** Statements ***/
 
+static bool
+may_give_database_away(const Node *statement)
+{
+    return statement->type == T_ReassignOwnedStmt ||
+           (statement->type == T_AlterOwnerStmt && AS(AlterOwnerStmt, statement)->objectType == OBJECT_DATABASE);
+}
+
 /* The owner has the attribute CREATEDB, with which PostgreSQL would let it give the database to another role. */
 static void
-check_database_owner(const AlterOwnerStmt *statement)
+keep_database_owner(Utility *utility)
 {
-    if (statement->objectType == OBJECT_DATABASE &&
-        get_database_oid(AS(String, statement->object)->sval, true) == MyDatabaseId &&
-        get_rolespec_oid(statement->newowner, false) != database_owner())
+    Oid owner = database_owner();
+
+    proceed(utility);
+    CommandCounterIncrement();
+    if (database_owner() != owner)
         refuse("change owner of database",
                "The tenant's user stays the owner. Use GRANT ... ON DATABASE, or restore with --no-owner.");
 }
@@ -133,16 +143,16 @@ run_for_user(void *argument)
     const Node *statement = utility->planned->utilityStmt;
 
     check_statement(statement);
-    if (statement->type == T_AlterOwnerStmt && is_owner())
-        check_database_owner(AS(AlterOwnerStmt, statement));
-    if (statement->type == T_CreateEventTrigStmt && is_owner())
+    if (may_give_database_away(statement))
+        keep_database_owner(utility);
+    else if (statement->type == T_CreateEventTrigStmt && is_owner())
         create_event_trigger(utility);
     else if (statement->type == T_AlterOwnerStmt && AS(AlterOwnerStmt, statement)->objectType == OBJECT_EVENT_TRIGGER &&
              is_owner())
         change_owner_of_event_trigger(AS(AlterOwnerStmt, statement));
     else if ((statement->type == T_AlterDatabaseSetStmt || statement->type == T_AlterRoleSetStmt) && is_owner())
         alter_defaults(utility);
-    else if (!publish_for_owner(utility) && !prepare_for_owner(utility))
+    else if (!run_role_statement(utility) && !publish_for_owner(utility) && !prepare_for_owner(utility))
         proceed(utility);
 }
 

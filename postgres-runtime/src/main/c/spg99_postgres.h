@@ -218,7 +218,6 @@ extern Oid GetUserId(void);
 extern Oid GetSessionUserId(void);
 extern Oid GetAuthenticatedUserId(void);
 extern bool superuser(void);
-extern bool has_rolreplication(Oid role);
 extern void ProcessInterrupts(void);
 extern void GetUserIdAndSecContext(Oid *user, int *context);
 extern void SetUserIdAndSecContext(Oid user, int context);
@@ -232,6 +231,7 @@ extern void get_share_path(const char *program, char *path);
 ENUM_TYPE(NodeTag);
 #define T_Query 66
 #define T_ColumnDef 89
+#define T_CreateSchemaStmt 143
 #define T_AlterTableStmt 144
 #define T_AlterTableCmd 146
 #define T_GrantRoleStmt 152
@@ -278,6 +278,7 @@ ENUM_TYPE(NodeTag);
 #define T_ExecuteStmt 250
 #define T_DeallocateStmt 251
 #define T_DropOwnedStmt 252
+#define T_ReassignOwnedStmt 253
 #define T_CreatePublicationStmt 258
 #define T_AlterPublicationStmt 259
 #define T_CreateSubscriptionStmt 260
@@ -352,6 +353,7 @@ ENUM_TYPE(ObjectType);
 #define OBJECT_PUBLICATION 30
 #define OBJECT_ROLE 33
 #define OBJECT_ROUTINE 34
+#define OBJECT_SCHEMA 36
 #define OBJECT_STATISTIC_EXT 39
 #define OBJECT_TSCONFIGURATION 45
 #define OBJECT_TSDICTIONARY 46
@@ -405,8 +407,28 @@ typedef struct
 {
     NodeTag type;
     char *extname;
+    bool if_not_exists;
     MORE_FIELDS
 } CreateExtensionStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *schemaname;
+    RoleSpec *authrole;
+    List *schemaElts;
+    bool if_not_exists;
+} CreateSchemaStmt;
+
+typedef struct
+{
+    NodeTag type;
+    List *objects;
+    ObjectType removeType;
+    char skipped[4];
+    bool missing_ok;
+    MORE_FIELDS
+} DropStmt;
 
 typedef struct
 {
@@ -1536,7 +1558,11 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define EventTriggerRelationId 3466
 #define AuthIdRelationId 1260
 #define Anum_pg_authid_rolname 2
+#define Anum_pg_authid_rolsuper 3
+#define Anum_pg_authid_rolcreatedb 6
 #define Anum_pg_authid_rolcanlogin 7
+#define Anum_pg_authid_rolreplication 8
+#define Anum_pg_authid_rolbypassrls 9
 #define Anum_pg_authid_rolconnlimit 10
 #define Anum_pg_authid_rolpassword 11
 
@@ -1772,6 +1798,7 @@ extern object_access_hook_type object_access_hook;
 extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
 extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
 extern Oid LookupCreationNamespace(const char *name);
+extern Oid get_namespace_oid(const char *name, bool missing_ok);
 extern bool sequenceIsOwned(Oid sequence, char dependency, Oid *table, int32_t *column);
 extern List *get_partition_ancestors(Oid partition);
 

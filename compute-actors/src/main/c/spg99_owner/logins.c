@@ -129,7 +129,8 @@ on_role_access(ObjectAccessType access, Oid oid)
     /* DROP ROLE has not locked the role yet, so another session may still make it a login. */
     if (before.access == LOGIN || access == OAT_DROP)
         note_name(before.name);
-    if (access != OAT_DROP)
+    /* attributes.c changes a role a second time within one statement. */
+    if (access != OAT_DROP && oid != changed_role)
     {
         changed_role = oid;
         was_created = access == OAT_POST_CREATE;

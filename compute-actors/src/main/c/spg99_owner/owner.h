@@ -96,6 +96,11 @@ void check_statement(const Node *statement);
 /* Adds a hint to one of PostgreSQL's own refusals. */
 void add_hint(ErrorData *error);
 
+/*** attributes.c ***/
+
+/* Runs CREATE ROLE or ALTER ROLE. Returns false for any other statement. */
+bool run_role_statement(Utility *utility);
+
 /*** restore.c ***/
 
 /* Prepares a statement that PostgreSQL would refuse for want of a superuser. Returns true if nothing is left to run. */

@@ -66,6 +66,7 @@ static const struct
     {"must be able to SET ROLE", RESTORE_AS_OWNER},
     {"permission denied to grant role \"pg_",
      "The database's owner can grant pg_monitor, pg_read_all_data and pg_write_all_data, and privileges on objects."},
+    {"permission denied to create role", "Create it as the database's owner."},
     {"permission denied to alter role",
      "The database's owner can alter the roles that it has created. The platform manages the owner's own attributes."},
     {"permission denied to change owner of database",
@@ -202,12 +203,6 @@ check_attributes(const List *options)
     if (asks_for(options, "isreplication") && !is_logical())
         refuse("make a role for replication",
                TURN_ON_LOGICAL " pg_dump and COPY need no such role.");
-    if (asks_for(options, "createdb"))
-        refuse("make a role that creates databases",
-               "Leave out CREATEDB. Databases are created through the API: " CREATE_DATABASE ".");
-    if (asks_for(options, "bypassrls"))
-        refuse("make a role that bypasses row security",
-               "Leave out BYPASSRLS, and add a policy for the role: CREATE POLICY ... TO role USING (true).");
 }
 
 static void
@@ -225,6 +220,9 @@ check_extension(const char *name)
                                         "plpython3u", "pltclu", "bool_plperlu", "jsonb_plperlu", "hstore_plperlu",
                                         "hstore_plpython3u", "jsonb_plpython3u", "ltree_plpython3u"};
 
+    /* PostgreSQL answers for an installed extension without reading its files, which spg99 does not even have. */
+    if (get_extension_oid(name, true) != 0)
+        return;
     for (size_t i = 0; i < LENGTH(never); i++)
         if (strcmp(name, never[i]) == 0)
             refuse("create an extension that reaches the server's own files or processes", EXTENSIONS);

@@ -1,6 +1,5 @@
 /*
- * Statements of pg_dump and pg_dumpall files that PostgreSQL allows only to a superuser, although they give the owner
- * no new rights.
+ * Statements of dumps and schema files that PostgreSQL would refuse, although they give the owner no new rights.
  *
  * No statement runs with a superuser's rights. Each function here either removes a clause that has no effect, or checks
  * the user's rights and makes the one change that needs a superuser. PostgreSQL then runs the statement as the user:
@@ -9,38 +8,6 @@
 #include "owner.h"
 
 /*** Roles ***/
-
-static bool
-denies_privileged_attribute(const DefElem *option)
-{
-    static const char *const attributes[] = {"superuser", "createdb", "isreplication", "bypassrls"};
-
-    /* A role that has this attribute can take it away, too. */
-    if (strcmp(option->defname, "isreplication") == 0 && has_rolreplication(GetUserId()))
-        return false;
-    for (size_t i = 0; i < LENGTH(attributes); i++)
-        if (strcmp(option->defname, attributes[i]) == 0)
-            return !AS(Boolean, option->arg)->boolval;
-    return false;
-}
-
-/* NOSUPERUSER and the like change nothing: no role that a tenant administers has these attributes. */
-static void
-omit_denied_attributes(Utility *utility)
-{
-    AlterRoleStmt *statement = AS(AlterRoleStmt, writable_statement(utility));
-    List *kept = NULL;
-    Oid role;
-
-    for (int i = 0; i < length_of(statement->options); i++)
-        if (!denies_privileged_attribute(element_of(statement->options, i)))
-            kept = lappend(kept, element_of(statement->options, i));
-    if (length_of(kept) == length_of(statement->options))
-        return;
-    role = get_rolespec_oid(statement->role, false);
-    if (has_createrole_privilege(GetUserId()) && is_admin_of_role(GetUserId(), role))
-        statement->options = kept;
-}
 
 static bool
 can_be_grantor(const GrantRoleStmt *statement)
@@ -237,6 +204,54 @@ comment_on_extension(const CommentStmt *statement)
     return true;
 }
 
+/*** The extension and the schema spg99 ***/
+
+/*
+ * Rails and similar tools write every extension and schema that they find into their schema files. An older base image
+ * lacks both, and a tenant may then have objects of its own with this name.
+ */
+#define PLATFORM_EXTENSION "spg99"
+
+static bool
+is_in_base_image(Oid object)
+{
+    return object != 0 && object < FirstNormalObjectId;
+}
+
+static bool
+is_platform_extension(const char *name)
+{
+    return strcmp(name, PLATFORM_EXTENSION) == 0 && is_in_base_image(get_extension_oid(name, true));
+}
+
+/* CREATE SCHEMA AUTHORIZATION has no name. */
+static bool
+is_platform_schema(const char *name)
+{
+    return name != NULL && strcmp(name, PLATFORM_EXTENSION) == 0 && is_in_base_image(get_namespace_oid(name, true));
+}
+
+/* Such a file may begin with DROP SCHEMA IF EXISTS, so that it can be loaded twice. */
+static void
+keep_platform_schema(DropStmt *statement)
+{
+    List *others = NULL;
+
+    for (int i = 0; i < length_of(statement->objects); i++)
+    {
+        String *name = element_of(statement->objects, i);
+
+        if (!is_platform_schema(name->sval))
+            others = lappend(others, name);
+        else if (errstart(NOTICE, NULL))
+        {
+            errmsg_internal("schema \"%s\" belongs to the platform, skipping", name->sval);
+            errfinish(__FILE__, __LINE__, __func__);
+        }
+    }
+    statement->objects = others;
+}
+
 bool
 prepare_for_owner(Utility *utility)
 {
@@ -246,8 +261,19 @@ prepare_for_owner(Utility *utility)
         return false; /* PostgreSQL refuses all of these statements then. */
     switch (statement->type)
     {
-        case T_AlterRoleStmt:
-            omit_denied_attributes(utility);
+        case T_CreateExtensionStmt:
+            if (is_platform_extension(AS(CreateExtensionStmt, statement)->extname))
+                AS(CreateExtensionStmt, writable_statement(utility))->if_not_exists = true;
+            return false;
+        case T_CreateSchemaStmt:
+            if (is_platform_schema(AS(CreateSchemaStmt, statement)->schemaname) &&
+                AS(CreateSchemaStmt, statement)->schemaElts == NULL)
+                AS(CreateSchemaStmt, writable_statement(utility))->if_not_exists = true;
+            return false;
+        case T_DropStmt:
+            if (AS(DropStmt, statement)->removeType == OBJECT_SCHEMA && AS(DropStmt, statement)->missing_ok &&
+                is_owner())
+                keep_platform_schema(AS(DropStmt, writable_statement(utility)));
             return false;
         case T_GrantRoleStmt:
             omit_foreign_grantor(utility);

@@ -94,6 +94,7 @@ class ReadOnlySessionTest {
                 "CREATE TEMPORARY TABLE made ()",
                 "COPY item FROM STDIN",
                 "ALTER ROLE CURRENT_USER SET app.mode = 'x'",
+                "CREATE ROLE unlimited BYPASSRLS",
                 "SELECT pg_current_xact_id()",
                 "VACUUM item",
                 "ANALYZE item",

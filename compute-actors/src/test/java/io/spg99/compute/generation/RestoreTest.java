@@ -190,7 +190,66 @@ class RestoreTest {
         assertFails(owner, "GRANT spg99_agent TO web GRANTED BY spg99_agent", "42501");
         assertFails(owner, "GRANT spg99_safekeeper TO web GRANTED BY spg99_agent", "42501");
         assertFails(owner, "GRANT pg_read_server_files TO web GRANTED BY spg99_agent", "42501");
-        assertHint(owner, "ALTER ROLE web WITH NOSUPERUSER CREATEDB", "Leave out CREATEDB");
+        assertHint(owner, "ALTER ROLE web WITH SUPERUSER NOCREATEDB", "Leave out SUPERUSER");
+    }
+
+    @Test
+    void givenARoleWithBypassrls_thenOnlyItSeesTheRowsThatAPolicyHides() throws Exception {
+        run(owner, """
+                CREATE TABLE letter AS SELECT 1 AS id;
+                ALTER TABLE letter ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+                CREATE USER "Night Backup" BYPASSRLS IN ROLE pg_read_all_data""");
+        String rows = "SELECT count(*) FROM letter";
+        assertEquals("0", ask(owner, rows));
+        try (Connection backup = connectAs("Night Backup")) {
+            assertEquals("1", ask(backup, rows));
+            assertFails(backup, "SELECT pg_read_file('PG_VERSION')", "42501");
+            assertFails(backup, "ALTER ROLE plain BYPASSRLS", "42501");
+            run(owner, "ALTER ROLE \"Night Backup\" NOBYPASSRLS");
+            assertEquals("0", ask(backup, rows));
+        }
+    }
+
+    @Test
+    void givenPrivilegedAttributes_thenTheOwnerChangesThemOnlyForItsOwnRoles() throws Exception {
+        String attributes = "SELECT concat(rolcreatedb, rolbypassrls, rolsuper) FROM pg_roles WHERE rolname = 'maker'";
+        // The second call runs cached plans, which must not have been changed by the first.
+        run(owner, """
+                CREATE PROCEDURE make() LANGUAGE plpgsql AS $$ BEGIN
+                    CREATE ROLE maker LOGIN CREATEDB BYPASSRLS NOSUPERUSER; END $$;
+                CALL make(); ALTER ROLE maker RENAME TO first_maker; CALL make()""");
+        assertEquals("ttf", ask(owner, attributes));
+        run(owner, "ALTER ROLE maker NOSUPERUSER NOCREATEDB NOREPLICATION BYPASSRLS");
+        assertEquals("ftf", ask(owner, attributes));
+        run(owner, "ALTER ROLE maker CREATEDB NOBYPASSRLS");
+        assertEquals("tff", ask(owner, attributes));
+        try (Connection maker = connectAs("maker")) {
+            assertFails(maker, "CREATE DATABASE other", "42501");
+        }
+
+        assertFails(owner, "ALTER ROLE maker BYPASSRLS NOBYPASSRLS", "42601");
+        assertFails(owner, "CREATE ROLE intruder BYPASSRLS IN ROLE spg99_agent", "42501");
+        assertFails(owner, "ALTER ROLE pg_read_all_data BYPASSRLS", "42939");
+        for (String role : List.of("CURRENT_USER", "spg99_agent", "spg99_safekeeper")) {
+            assertFails(owner, "ALTER ROLE " + role + " BYPASSRLS", "42501");
+        }
+        assertEquals("f", ask(owner, "SELECT current_setting('is_superuser')::bool"));
+    }
+
+    @Test
+    void givenASchemaFileThatNamesWhatIsInstalled_whenItIsLoaded_thenThatStaysAsItIs() throws Exception {
+        run(owner, """
+                CREATE SCHEMA shop;
+                DROP SCHEMA IF EXISTS "spg99" CASCADE; DROP SCHEMA IF EXISTS spg99, shop;
+                CREATE SCHEMA "spg99"; CREATE SCHEMA IF NOT EXISTS spg99;
+                CREATE EXTENSION spg99; CREATE EXTENSION IF NOT EXISTS "spg99" SCHEMA pg_catalog;
+                CREATE EXTENSION IF NOT EXISTS plpgsql""");
+        assertEquals("1", ask(owner, "SELECT count(*) FROM spg99.status"));
+        assertEquals("t", ask(owner, "SELECT to_regnamespace('shop') IS NULL"));
+
+        assertFails(owner, "DROP SCHEMA spg99 CASCADE", "42501");
+        assertFails(owner, "CREATE SCHEMA spg99 CREATE TABLE item (id int)", "42P06");
+        assertFails(owner, "CREATE EXTENSION plpgsql", "42710");
     }
 
     @Test

@@ -21,7 +21,7 @@ public record RoleLogin(String role, String verifier, Optional<Long> validUntil)
                 CASE WHEN rolvaliduntil < '9999-01-01'
                     THEN floor(greatest(extract(epoch FROM rolvaliduntil), 0))::bigint END
             FROM pg_authid
-            WHERE rolcanlogin AND NOT rolsuper AND NOT rolreplication
+            WHERE rolcanlogin AND NOT rolsuper
                 AND rolpassword LIKE 'SCRAM-SHA-256$%' AND octet_length(rolpassword) <= 512
             """;
 

@@ -25,6 +25,10 @@ describe() {
             loss="owners have no event triggers or subscriptions, their roles no logins, and unlogged tables lose rows"
             ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
+        spg99_databases)
+            options="$options -D_GNU_SOURCE"
+            loss="SQL cannot create, list or drop databases"
+            ;;
         spg99_lz4) loss="a server without lz4 refuses COMPRESSION lz4" ;;
         spg99_errors) loss="the log of a database shows no statement beside an error" ;;
         spg99_latency) loss="commits are not measured" ;;

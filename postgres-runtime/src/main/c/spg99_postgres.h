@@ -140,6 +140,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_INSUFFICIENT_PRIVILEGE 16797828 /* 42501 */
 #define ERRCODE_OBJECT_IN_USE 100663621         /* 55006 */
 #define ERRCODE_SYNTAX_ERROR 16801924           /* 42601 */
+#define ERRCODE_IO_ERROR 786949                 /* 58030 */
 #define ERRCODE_UNDEFINED_FILE 16908805         /* 58P01 */
 
 typedef struct
@@ -229,11 +230,22 @@ extern void get_share_path(const char *program, char *path);
 /*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
 
 ENUM_TYPE(NodeTag);
+#define T_Var 6
+#define T_Const 7
+#define T_FuncExpr 15
+#define T_OpExpr 17
+#define T_BoolExpr 21
+#define T_RelabelType 27
+#define T_SQLValueFunction 40
+#define T_RangeTblRef 62
+#define T_JoinExpr 63
+#define T_FromExpr 64
 #define T_Query 66
 #define T_ColumnDef 89
 #define T_CreateSchemaStmt 143
 #define T_AlterTableStmt 144
 #define T_AlterTableCmd 146
+#define T_GrantStmt 149
 #define T_GrantRoleStmt 152
 #define T_CopyStmt 154
 #define T_VariableSetStmt 155
@@ -250,6 +262,7 @@ ENUM_TYPE(NodeTag);
 #define T_DropStmt 194
 #define T_TruncateStmt 195
 #define T_CommentStmt 196
+#define T_SecLabelStmt 197
 #define T_DeclareCursorStmt 198
 #define T_ClosePortalStmt 199
 #define T_FetchStmt 200
@@ -265,6 +278,8 @@ ENUM_TYPE(NodeTag);
 #define T_TransactionStmt 222
 #define T_LoadStmt 228
 #define T_CreatedbStmt 229
+#define T_AlterDatabaseStmt 230
+#define T_AlterDatabaseRefreshCollStmt 231
 #define T_AlterDatabaseSetStmt 232
 #define T_DropdbStmt 233
 #define T_AlterSystemStmt 234
@@ -336,6 +351,109 @@ typedef struct
 extern void *copyObjectImpl(const void *node);
 extern List *lappend(List *list, void *element);
 
+/*** nodes/bitmapset.h, nodes/primnodes.h ***/
+
+ENUM_TYPE(BoolExprType);
+#define AND_EXPR 0
+
+ENUM_TYPE(JoinType);
+#define JOIN_INNER 0
+#define JOIN_LEFT 1
+
+ENUM_TYPE(SQLValueFunctionOp);
+#define SVFOP_CURRENT_CATALOG 13
+
+typedef struct Bitmapset Bitmapset;
+typedef struct Expr Expr;
+
+typedef struct
+{
+    char skipped_1[4];
+    int varno;
+    int16_t varattno;
+    char skipped_2[22];
+    unsigned int varlevelsup;
+    MORE_FIELDS
+} Var;
+
+typedef struct
+{
+    char skipped_1[4];
+    Oid consttype;
+    char skipped_2[16];
+    Datum constvalue;
+    bool constisnull;
+    MORE_FIELDS
+} Const;
+
+typedef struct
+{
+    char skipped_1[4];
+    Oid funcid;
+    char skipped_2[24];
+    List *args;
+    MORE_FIELDS
+} FuncExpr;
+
+typedef struct
+{
+    char skipped_1[8];
+    Oid opfuncid;
+    char skipped_2[20];
+    List *args;
+    MORE_FIELDS
+} OpExpr;
+
+typedef struct
+{
+    char skipped[4];
+    BoolExprType boolop;
+    List *args;
+    MORE_FIELDS
+} BoolExpr;
+
+typedef struct
+{
+    char skipped[8];
+    Expr *arg;
+    MORE_FIELDS
+} RelabelType;
+
+typedef struct
+{
+    char skipped[4];
+    SQLValueFunctionOp op;
+    MORE_FIELDS
+} SQLValueFunction;
+
+typedef struct
+{
+    NodeTag type;
+    int rtindex;
+} RangeTblRef;
+
+typedef struct
+{
+    NodeTag type;
+    JoinType jointype;
+    char skipped_1[8];
+    Node *larg;
+    Node *rarg;
+    char skipped_2[16];
+    Node *quals;
+    MORE_FIELDS
+} JoinExpr;
+
+typedef struct
+{
+    NodeTag type;
+    List *fromlist;
+    Node *quals;
+} FromExpr;
+
+extern bool bms_is_member(int member, const Bitmapset *set);
+extern int bms_next_member(const Bitmapset *set, int previous);
+
 /*** nodes/parsenodes.h, nodes/plannodes.h ***/
 
 ENUM_TYPE(ObjectType);
@@ -377,6 +495,7 @@ ENUM_TYPE(TransactionStmtKind);
 #define TRANS_STMT_ROLLBACK_PREPARED 9
 
 typedef uint64_t AclMode;
+#define ACL_SELECT 2
 #define ACL_CREATE 512
 #define ACL_CONNECT 2048
 #define ACL_SET 4096
@@ -457,14 +576,52 @@ typedef struct
 {
     NodeTag type;
     char *dbname;
-    MORE_FIELDS
+    List *options;
+} CreatedbStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *dbname;
+    List *options;
+} AlterDatabaseStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *dbname;
+} AlterDatabaseRefreshCollStmt;
+
+typedef struct
+{
+    NodeTag type;
+    char *dbname;
+    bool missing_ok;
+    List *options;
 } DropdbStmt;
+
+typedef struct
+{
+    char skipped[12];
+    ObjectType objtype;
+    List *objects;
+    MORE_FIELDS
+} GrantStmt;
+
+typedef struct
+{
+    NodeTag type;
+    ObjectType objtype;
+    Node *object;
+    MORE_FIELDS
+} SecLabelStmt;
 
 typedef struct
 {
     NodeTag type;
     ObjectType renameType;
-    char skipped[32];
+    char skipped[24];
+    char *subname;
     char *newname;
     MORE_FIELDS
 } RenameStmt;
@@ -703,11 +860,41 @@ typedef struct
 {
     char skipped_1[32];
     Node *utilityStmt;
-    char skipped_2[216];
+    char skipped_2[24];
+    List *rtable;
+    List *rteperminfos;
+    FromExpr *jointree;
+    char skipped_3[168];
     int stmt_location;
     int stmt_len;
     MORE_FIELDS
 } Query;
+
+ENUM_TYPE(RTEKind);
+#define RTE_RELATION 0
+#define RTE_SUBQUERY 1
+
+typedef struct
+{
+    char skipped_1[24];
+    RTEKind rtekind;
+    Oid relid;
+    bool inh;
+    char skipped_2[7];
+    unsigned int perminfoindex;
+    struct TableSampleClause *tablesample;
+    Query *subquery;
+    MORE_FIELDS
+} RangeTblEntry;
+
+typedef struct
+{
+    char skipped_1[16];
+    AclMode requiredPerms;
+    char skipped_2[8];
+    Bitmapset *selectedCols;
+    MORE_FIELDS
+} RTEPermissionInfo;
 
 typedef struct Plan
 {
@@ -895,6 +1082,8 @@ extern void scanner_finish(core_yyscan_t scanner);
 /*** tcop/utility.h ***/
 
 ENUM_TYPE(ProcessUtilityContext);
+#define PROCESS_UTILITY_TOPLEVEL 0
+
 ENUM_TYPE(CommandTag);
 
 typedef struct ParamListInfoData *ParamListInfo;
@@ -914,6 +1103,22 @@ extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, boo
                                     ProcessUtilityContext context, ParamListInfo parameters,
                                     QueryEnvironment *environment, DestReceiver *destination,
                                     QueryCompletion *completion);
+
+/*** access/sysattr.h, commands/defrem.h, nodes/nodeFuncs.h, optimizer/planner.h, rewrite/rewriteHandler.h ***/
+
+#define FirstLowInvalidHeapAttributeNumber -7
+#define QTW_IGNORE_RT_SUBQUERIES 1
+
+typedef bool (*tree_walker_callback)(Node *node, void *context);
+typedef PlannedStmt *(*planner_hook_type)(Query *query, const char *text, int options, ParamListInfo parameters);
+
+extern planner_hook_type planner_hook;
+extern PlannedStmt *standard_planner(Query *query, const char *text, int options, ParamListInfo parameters);
+extern bool expression_tree_walker_impl(Node *node, tree_walker_callback walker, void *context);
+extern bool query_tree_walker_impl(Query *query, tree_walker_callback walker, void *context, int flags);
+extern Query *transformTopLevelStmt(ParseState *parser, RawStmt *statement);
+extern List *QueryRewrite(Query *query);
+extern char *defGetString(DefElem *option);
 
 /*** lib/ilist.h ***/
 
@@ -1027,6 +1232,7 @@ extern void *hash_search(HTAB *table, const void *key, HASHACTION action, bool *
 /*** utils/guc.h, utils/guc_tables.h ***/
 
 ENUM_TYPE(GucContext);
+#define PGC_INTERNAL 0
 #define PGC_POSTMASTER 1
 #define PGC_BACKEND 4
 #define PGC_USERSET 6
@@ -1172,6 +1378,7 @@ extern bool XactReadOnly;
 extern void RegisterXactCallback(XactCallback callback, void *argument);
 extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
+extern void PreventInTransactionBlock(bool top_level, const char *command);
 extern bool IsTransactionState(void);
 extern TransactionId GetTopTransactionIdIfAny(void);
 extern void RegisterSubXactCallback(SubXactCallback callback, void *argument);
@@ -1566,13 +1773,29 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define Anum_pg_authid_rolconnlimit 10
 #define Anum_pg_authid_rolpassword 11
 
+#define F_NAMEEQ 62
+#define F_TEXTEQ 67
 #define F_OIDEQ 184
+#define F_NAMEEQTEXT 240
+#define F_TEXTEQNAME 247
+#define F_TEXT_NAME 406
+#define F_NAME_TEXT 407
+#define F_CURRENT_DATABASE 861
 #define F_NEXTVAL 1574
 #define F_CURRVAL 1575
 #define F_SETVAL_REGCLASS_INT8 1576
 #define F_SETSEED 1599
 #define F_SETVAL_REGCLASS_INT8_BOOL 1765
 #define F_SET_CONFIG 2078
+#define F_PG_TERMINATE_BACKEND 2096
+#define F_PG_DATABASE_SIZE_NAME 2168
+#define F_HAS_DATABASE_PRIVILEGE_NAME_TEXT_TEXT 2250
+#define F_HAS_DATABASE_PRIVILEGE_NAME_OID_TEXT 2251
+#define F_HAS_DATABASE_PRIVILEGE_OID_TEXT_TEXT 2252
+#define F_HAS_DATABASE_PRIVILEGE_OID_OID_TEXT 2253
+#define F_HAS_DATABASE_PRIVILEGE_TEXT_TEXT 2254
+#define F_HAS_DATABASE_PRIVILEGE_OID_TEXT 2255
+#define F_PG_DATABASE_SIZE_OID 2324
 #define F_LASTVAL 2559
 #define F_PG_CREATE_PHYSICAL_REPLICATION_SLOT 3779
 #define F_PG_DROP_REPLICATION_SLOT 3780
@@ -1620,6 +1843,7 @@ extern const uint16_t fmgr_builtin_oid_index[];
 #define ProcedureRelationId 1255
 #define Anum_pg_proc_proconfig 29
 #define TypeRelationId 1247
+#define NAMEOID 19
 #define INT8OID 20
 #define INT2OID 21
 #define INT4OID 23
@@ -1835,6 +2059,7 @@ extern Oid get_publication_oid(const char *name, bool missing_ok);
 extern char *get_func_name(Oid function);
 extern char get_rel_relkind(Oid relation);
 extern char get_rel_persistence(Oid relation);
+extern char *get_rel_name(Oid relation);
 extern char *get_namespace_name(Oid schema);
 extern char *get_attname(Oid relation, int16_t column, bool missing_ok);
 extern int16_t get_attnum(Oid relation, const char *name);

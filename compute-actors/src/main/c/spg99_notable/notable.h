@@ -2,7 +2,7 @@
 #ifndef SPG99_NOTABLE_H
 #define SPG99_NOTABLE_H
 
-#include "spg99_postgres.h"
+#include "../spg99_support.h"
 
 /* The limits of one message. NotableMessage.java has the same two. */
 #define MOST_CHANGES 20
@@ -46,12 +46,6 @@ typedef struct
     bool is_partition;
     const char *name; /* with its schema, quoted as SQL needs it */
 } RelationFacts;
-
-static inline int
-length_of(const List *list)
-{
-    return list == NULL ? 0 : list->length;
-}
 
 /* spg99_notable.c */
 extern void add_change(Changes *changes, Change change);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "spg99_postgres.h"
+#include "../spg99_support.h"
 
 /* The names of the platform's roles begin with this. */
 #define PLATFORM "spg99_"
@@ -12,11 +12,6 @@
 
 #define TURN_ON_LOGICAL                                                                                                \
     "Turn on the database's setting logical_replication. A running database applies it within seconds."
-
-/* A node as the kind that its tag says it is. */
-#define AS(kind, node) ((kind *) (node))
-
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
 /* The arguments of ProcessUtility. */
 typedef struct
@@ -39,19 +34,6 @@ typedef struct
 
 typedef void (*Action)(void *argument);
 
-/* An empty list is NULL. */
-static inline int
-length_of(const List *list)
-{
-    return list == NULL ? 0 : list->length;
-}
-
-static inline void *
-element_of(const List *list, int index)
-{
-    return list->elements[index].ptr_value;
-}
-
 static inline bool
 begins_with(const char *string, const char *prefix)
 {
@@ -59,8 +41,6 @@ begins_with(const char *string, const char *prefix)
 }
 
 /*** support.c ***/
-
-Oid database_owner(void);
 
 /* Whether the current user has the privileges of the database's owner. */
 bool is_owner(void);

@@ -12,6 +12,8 @@
 #define SCALE "POST /v2/tenants/{tenant}/dbs/{database}/scale"
 
 #define EXTENSIONS "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted shows what can be created."
+/* A writer's library spg99_databases takes these statements first, so only the script of a branch gets this hint. */
+#define NO_SIBLINGS "A prepare script cannot create, drop or rename a database. Leave the statement out."
 #define FILES "The server's files are not available. Send data through the client: \\copy, \\lo_import or \\lo_export."
 #define NO_REPLICATION                                                                                                 \
     "With the database's setting logical_replication on, the owner has the attribute REPLICATION and can grant it."
@@ -257,8 +259,7 @@ check_rename(const RenameStmt *statement)
     if (statement->renameType == OBJECT_ROLE)
         check_role_name(statement->newname);
     if (statement->renameType == OBJECT_DATABASE)
-        refuse("rename database", "The name is part of the clients' connection strings. Create another database "
-                                  "through the API: " CREATE_DATABASE ".");
+        refuse("rename database", NO_SIBLINGS);
 }
 
 void
@@ -267,13 +268,10 @@ check_statement(const Node *statement)
     switch (statement->type)
     {
         case T_CreatedbStmt:
-            refuse("create database", "Databases are created through the API: " CREATE_DATABASE
-                                      " with {\"name\": \"...\"}. They have the same user and password.");
+            refuse("create database", NO_SIBLINGS);
             break;
         case T_DropdbStmt:
-            if (get_database_oid(AS(DropdbStmt, statement)->dbname, true) != 0)
-                refuse("drop database",
-                       "Databases are deleted through the API: DELETE /v2/tenants/{tenant}/dbs/{database}.");
+            refuse("drop database", NO_SIBLINGS);
             break;
         case T_RenameStmt:
             check_rename(AS(RenameStmt, statement));

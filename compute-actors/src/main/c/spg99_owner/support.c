@@ -5,19 +5,6 @@
 
 #include "owner.h"
 
-Oid
-database_owner(void)
-{
-    HeapTuple tuple = SearchSysCache1(DATABASEOID, MyDatabaseId);
-    Oid owner;
-
-    if (tuple == NULL)
-        return 0;
-    owner = (Oid) SysCacheGetAttrNotNull(DATABASEOID, tuple, Anum_pg_database_datdba);
-    ReleaseSysCache(tuple);
-    return owner;
-}
-
 bool
 is_owner(void)
 {

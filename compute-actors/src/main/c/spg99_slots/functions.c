@@ -1,13 +1,6 @@
-/*
- * Checks the SQL functions that change slots.
- *
- * No hook sees the arguments of a built-in function, and PostgreSQL finds such a function without reading pg_proc. So
- * the postmaster replaces their entries in the table of built-in functions. That covers every way to call them.
- */
-#include <sys/mman.h>
-#include <unistd.h>
-
+/* Checks the SQL functions that change slots. */
 #include "slots.h"
+#include "../spg99_builtins.h"
 
 typedef Datum (*Wrapper)(FunctionCallInfo call, PGFunction original);
 
@@ -134,28 +127,9 @@ call_checked(FunctionCallInfo call)
     return 0;
 }
 
-static void
-protect_page_of(const void *address, int protection)
-{
-    uintptr_t size = (uintptr_t) sysconf(_SC_PAGESIZE);
-
-    if (mprotect((void *) ((uintptr_t) address & -size), size, protection) != 0)
-        fail("cannot change the table of built-in functions");
-}
-
 void
 check_functions(void)
 {
     for (size_t i = 0; i < FUNCTIONS; i++)
-    {
-        /* The pointer is volatile, because a compiler may drop a write to an object that it knows to be constant. */
-        FmgrBuiltin *volatile entry = (FmgrBuiltin *) &fmgr_builtins[fmgr_builtin_oid_index[functions[i].oid]];
-
-        if (entry->foid != functions[i].oid)
-            fail("the table of built-in functions is not that of PostgreSQL 17");
-        functions[i].original = entry->func;
-        protect_page_of(&entry->func, PROT_READ | PROT_WRITE);
-        entry->func = call_checked;
-        protect_page_of(&entry->func, PROT_READ);
-    }
+        functions[i].original = replace_builtin(functions[i].oid, call_checked);
 }

@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
             ScaleBench.class,
             StorageBench.class,
             StormBench.class,
+            TemplateBench.class,
             ThreadsBench.class,
             GatewayBench.class,
             GatewayProcess.class,

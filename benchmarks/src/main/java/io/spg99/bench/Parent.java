@@ -2,9 +2,7 @@ package io.spg99.bench;
 
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 
 /** A database with pgbench's tables that {@link BranchBench} copies. */
@@ -25,14 +23,7 @@ interface Parent {
     /** Makes a writable copy and reads a row from it. Returns how long that took, without the copy's removal. */
     Duration copyToFirstRow() throws IOException, SQLException;
 
-    /** Reads the last account, which only a complete copy has. */
     default void readRow(Connection copy) throws SQLException {
-        try (Statement statement = copy.createStatement();
-                ResultSet row =
-                        statement.executeQuery("SELECT abalance FROM pgbench_accounts WHERE aid = " + accounts())) {
-            if (!row.next()) {
-                throw new IllegalStateException("the copy lacks a row: aid=" + accounts());
-            }
-        }
+        PgBenchTables.readAccount(copy, accounts());
     }
 }

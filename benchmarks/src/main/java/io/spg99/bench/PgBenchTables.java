@@ -3,6 +3,7 @@ package io.spg99.bench;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.SplittableRandom;
@@ -67,6 +68,17 @@ final class PgBenchTables {
             connection.commit();
         }
         pgbench.initialize("vp");
+    }
+
+    /** Reads one account. Only a complete copy has the last one. */
+    static void readAccount(Connection connection, int account) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row =
+                        statement.executeQuery("SELECT abalance FROM pgbench_accounts WHERE aid = " + account)) {
+            if (!row.next()) {
+                throw new IllegalStateException("the copy lacks a row: aid=" + account);
+            }
+        }
     }
 
     private static void copyAccounts(CopyIn copy, int rows) throws SQLException {

@@ -20,6 +20,7 @@ const AUDIT_WORDS = {
     audit_none: 'There are no such entries.',
     via_cli: 'Command line',
     via_mcp: 'MCP',
+    via_sql: 'SQL',
   },
   ru: {
     audit_action: 'Действие',
@@ -38,6 +39,7 @@ const AUDIT_WORDS = {
     audit_none: 'Таких записей нет.',
     via_cli: 'Командная строка',
     via_mcp: 'MCP',
+    via_sql: 'SQL',
   },
 };
 

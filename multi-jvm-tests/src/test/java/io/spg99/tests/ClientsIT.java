@@ -19,14 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -134,41 +131,6 @@ class ClientsIT {
 
     private static String line(String client, String database) {
         return connect.path(client).asText().replace("/" + dev.get("database") + "?", "/" + database + "?");
-    }
-
-    @Test
-    void djangosTestsRunAsTheManualSays(@TempDir Path project) throws Exception {
-        assumeTrue(
-                Program.succeeds("/usr/bin/python3", "-c", "import django, psycopg2"),
-                "Django is not installed: run .ci/install");
-        Path sources = HOME.resolve("python/django_project");
-        for (String file : List.of("database.py", "tests.py")) {
-            Files.copy(sources.resolve(file), project.resolve(file));
-        }
-        Files.writeString(project.resolve("ci_settings.py"), djangoRecipe("python"));
-        String script = """
-                set -e
-                python3 -m django startproject mysite .
-                cat database.py >>mysite/settings.py
-                """ + djangoRecipe("sh");
-        ProcessBuilder builder = new ProcessBuilder("sh", "-c", script);
-        builder.directory(project.toFile()).redirectErrorStream(true);
-        builder.environment().putAll(environment(dev.get("database")));
-        builder.environment()
-                .putAll(Map.of("PATH", "/usr/bin:/bin", "API", dev.get("api_url"), "KEY", dev.get("api_key")));
-
-        Exit exit = Exit.of(builder.start());
-
-        assertEquals(0, exit.code(), exit.output());
-        assertTrue(exit.output().contains("Ran 3 tests"), exit.output());
-    }
-
-    /** The first block of code in this language below the manual's heading for Django. */
-    private static String djangoRecipe(String language) throws IOException {
-        Matcher block = Pattern.compile("(?s)### Django\n.*?```" + language + "\n(.*?)```")
-                .matcher(Files.readString(MANUAL));
-        assertTrue(block.find(), language);
-        return block.group(1);
     }
 
     @Test

@@ -9,7 +9,7 @@ class RolledBack(TestCase):
     def test_runs_in_the_test_database(self):
         with connection.cursor() as cursor:
             cursor.execute("SELECT current_database()")
-            self.assertEqual(os.environ["TEST_DATABASE"], cursor.fetchone()[0])
+            self.assertRegex(cursor.fetchone()[0], "^test_" + os.environ["PGDATABASE"] + "_[12]$")
 
     def test_has_the_migrated_tables(self):
         Group.objects.create(name="buyers")

@@ -90,6 +90,7 @@ final class ComputeRole {
         lags.bindTo(node.resources().meters());
         this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
         storage.compute().orElseThrow().allowSources(SubscriptionSources.policy(node.system()));
+        storage.compute().orElseThrow().reachSiblingsThrough(Siblings.client(node.system()));
         this.services = startServices();
     }
 

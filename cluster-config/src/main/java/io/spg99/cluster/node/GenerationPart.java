@@ -102,6 +102,7 @@ final class GenerationPart implements PartNode.Part {
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
             compute.allowSources(SubscriptionSources.policy(context.getSystem()));
+            compute.reachSiblingsThrough(Siblings.client(context.getSystem()));
             context.spawn(ReplicaHost.create(compute), "replica-host");
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));
         });

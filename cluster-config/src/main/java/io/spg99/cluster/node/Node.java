@@ -16,6 +16,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.http.Health;
+import io.spg99.lifecycle.sibling.MaintenanceLogins;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.tls.TlsIdentity;
@@ -285,7 +286,8 @@ public final class Node {
         ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
-        gatewaySettings.ifPresent(prepared -> gateway.start(prepared, catalog.directory(), databases));
+        gatewaySettings.ifPresent(prepared -> gateway.start(
+                prepared, new MaintenanceLogins(catalog.directory(), Siblings.client(system)), databases));
         metering.start(system);
         if (settings.has(Role.CONTROL)) {
             ControlInspections.start(

@@ -2,6 +2,8 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.limit.LimitsLibrary;
+import io.spg99.compute.sibling.RequestFiles;
+import io.spg99.compute.sibling.SiblingService;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.compute.source.SourceService;
 import io.spg99.storage.machine.OwnAddresses;
@@ -51,6 +53,7 @@ public class ComputeNode implements AutoCloseable {
     private final GenerationFiles files;
     private final ServerProvisioner provisioner;
     private final SourceService sources;
+    private final RequestFiles siblingRequests;
     private final Predicate<InetSocketAddress> isOwnServer;
 
     /**
@@ -98,6 +101,7 @@ public class ComputeNode implements AutoCloseable {
                         NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
                         NativeLibrary.install(CommitLatency.LIBRARY, libraries).map(Path::toString),
                         NativeLibrary.install("spg99_notable", libraries).map(Path::toString),
+                        NativeLibrary.install(RequestFiles.LIBRARY, libraries).map(Path::toString),
                         // Later hooks run first, so this one refuses a statement before the others act on it.
                         NativeLibrary.install("spg99_read_only", libraries).map(Path::toString),
                         memory.library().map(Path::toString),
@@ -110,7 +114,8 @@ public class ComputeNode implements AutoCloseable {
         this.tlsFiles = new TlsFiles(tls, runDirectory.tls(), user);
         ServerConfiguration configuration = new ServerConfiguration(settings, user, preloaded, memory, tlsFiles);
 
-        this.logs = new ServerLogs(runDirectory, programs.directories(), clock);
+        this.siblingRequests = new RequestFiles(user, blocking);
+        this.logs = new ServerLogs(runDirectory, programs.directories(), clock, siblingRequests);
         this.launcher = new PostgresLauncher(
                 programs,
                 user,
@@ -177,6 +182,11 @@ public class ComputeNode implements AutoCloseable {
     /** Subscriptions can connect to nothing before this is called, and never to this node's own servers. */
     public void allowSources(SourcePolicy policy) {
         sources.use(policy.andPlatform(isOwnServer));
+    }
+
+    /** Before this is called, each server behaves as if its tenant had no other database. */
+    public void reachSiblingsThrough(SiblingService service) {
+        siblingRequests.use(service);
     }
 
     /** Whether cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */

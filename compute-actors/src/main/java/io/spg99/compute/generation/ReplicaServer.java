@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 public final class ReplicaServer {
 
     private final ComputeNode node;
+    private final String databaseId;
     private final GenerationSpec spec;
 
     // The start sets these in this order.
@@ -38,6 +39,7 @@ public final class ReplicaServer {
     /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
         this.node = node;
+        this.databaseId = writer.databaseId();
         this.followed = writer.generation();
         // A replica has no number of its own, so this name keeps its directory and its cgroup apart from the writer's.
         String name = writer.databaseId() + "-" + id;
@@ -92,6 +94,7 @@ public final class ReplicaServer {
                 "0",
                 "wal_keep_size",
                 "0");
+        node.logs().isReplicaOf(spec, databaseId);
         PostgresProcess started = node.standbyLauncher().launch(spec, from, port, parameters, position -> {});
         process = Optional.of(started);
         Blocking.await(started.readable().toCompletableFuture());

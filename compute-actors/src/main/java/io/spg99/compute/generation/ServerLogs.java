@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
+import io.spg99.compute.sibling.RequestFiles;
 import io.spg99.compute.slot.SlotRequest;
 import io.spg99.storage.postgres.PostgresLog;
 import java.nio.file.Path;
@@ -14,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Routes the log lines of a node's PostgreSQL servers: to the node's log, to the tenant's log, and to the generation
- * that listens. It is thread-safe and does not block.
+ * Routes the log lines of a node's PostgreSQL servers: to the node's log, to the tenant's log, to the generation
+ * that listens, and to the requests about other databases. It is thread-safe and does not block.
  */
 final class ServerLogs {
 
@@ -36,17 +37,20 @@ final class ServerLogs {
     private final List<String> hidden;
 
     private final Clock clock;
+    private final RequestFiles requests;
 
-    // Both maps are keyed by PGDATA.
+    // These maps are keyed by PGDATA.
+    private final Map<Path, String> databasesOfReplicas = new ConcurrentHashMap<>();
     private final Map<Path, Listener> listeners = new ConcurrentHashMap<>();
     private final Map<Path, TenantLog> tenantLogs = new ConcurrentHashMap<>();
 
-    ServerLogs(RunDirectory run, List<Path> programs, Clock clock) {
+    ServerLogs(RunDirectory run, List<Path> programs, Clock clock, RequestFiles requests) {
         this.run = run;
         this.hidden = Stream.concat(Stream.of(run.root()), programs.stream())
                 .map(Path::toString)
                 .toList();
         this.clock = clock;
+        this.requests = requests;
     }
 
     /** Returns the consumer for the lines that the generation's server writes. */
@@ -55,13 +59,15 @@ final class ServerLogs {
                 Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
         Path pgdata = run.pgdata(spec);
         TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
+        RequestFiles.Server server = new RequestFiles.Server(
+                pgdata, databasesOfReplicas.getOrDefault(pgdata, spec.databaseId()), spec.roleName());
         return line -> {
             Optional<SlotRequest> request = SlotRequest.in(line);
             if (request.isPresent()) {
                 listeners.getOrDefault(pgdata, Listener.NONE).slotRequest().accept(request.get());
             } else if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
                 listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();
-            } else {
+            } else if (!requests.accept(server, line)) {
                 if (!TenantLog.isStatement(line)) {
                     nodeLog.accept(line);
                 }
@@ -73,6 +79,11 @@ final class ServerLogs {
                 }
             }
         };
+    }
+
+    /** A replica's spec has an ID of its own. Call this before its server is launched. */
+    void isReplicaOf(GenerationSpec spec, String databaseId) {
+        databasesOfReplicas.put(run.pgdata(spec), databaseId);
     }
 
     void listen(GenerationSpec spec, Listener listener) {
@@ -88,6 +99,7 @@ final class ServerLogs {
     void forget(GenerationSpec spec) {
         Path pgdata = run.pgdata(spec);
         listeners.remove(pgdata);
+        databasesOfReplicas.remove(pgdata);
         tenantLogs.remove(pgdata);
     }
 }

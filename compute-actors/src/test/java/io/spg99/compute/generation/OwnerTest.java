@@ -53,8 +53,8 @@ class OwnerTest {
     /** Refused, and what the hint must name. */
     private static final List<List<String>> HINTS = List.of(
             List.of("CREATE DATABASE other", "POST /v2/tenants/{tenant}/dbs"),
-            List.of("DROP DATABASE app", "DELETE /v2/tenants/{tenant}/dbs/{database}"),
-            List.of("ALTER DATABASE app RENAME TO other", "POST /v2/tenants/{tenant}/dbs"),
+            List.of("DROP DATABASE IF EXISTS other", "API"),
+            List.of("ALTER DATABASE other RENAME TO another", "API"),
             List.of("ALTER SYSTEM SET work_mem = '1GB'", "ALTER DATABASE"),
             List.of("CREATE TABLESPACE mine LOCATION '/tmp'", "Storage"),
             List.of("CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p WITH (password_required = false)", "password"),
@@ -149,7 +149,8 @@ class OwnerTest {
             String perl = failure(owner, "CREATE EXTENSION plperl");
             assertTrue(perl.contains("library \"plperl.so\"") && perl.contains("operator must install"), perl);
             assertFalse(perl.contains("/"), perl);
-            run(owner, "DROP DATABASE IF EXISTS test_app");
+            assertTrue(failure(owner, "DROP DATABASE app").contains("Connect to another database"));
+            assertTrue(failure(owner, "ALTER DATABASE app RENAME TO other").contains("Connect to another database"));
             assertTrue(failure(owner, "CREATE TABLE t () TABLESPACE fast").contains("--no-tablespaces"));
             assertTrue(
                     failure(owner, "ALTER DATABASE app SET max_connections = 9").contains("/scale"));

@@ -171,6 +171,10 @@ public final class Catalog implements AutoCloseable {
         return new AllowedAddressRows(sql, logins);
     }
 
+    public SiblingRows siblings() {
+        return new SiblingRows(sql, logins);
+    }
+
     public KeyBranches keyBranches() {
         return new KeyBranches(sql, logins);
     }

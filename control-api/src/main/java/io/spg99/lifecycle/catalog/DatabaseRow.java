@@ -12,4 +12,10 @@ import java.util.Optional;
  * @param deleting its tenant is being deleted
  */
 public record DatabaseRow(
-        DatabaseSpec spec, String state, Optional<DatabaseView> view, Instant createdAt, boolean deleting) {}
+        DatabaseSpec spec, String state, Optional<DatabaseView> view, Instant createdAt, boolean deleting) {
+
+    /** Returns the last view. A database whose actor has written none yet is shown as it was asked for. */
+    public DatabaseView shown() {
+        return view.orElseGet(() -> DatabaseView.of(spec, state, createdAt));
+    }
+}

@@ -76,27 +76,48 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** @param importSource if present, the database has the mark of an unfinished import from its first moment */
     public CompletionStage<Done> add(DatabaseSpec spec, List<String> allowedAddresses, Optional<String> importSource) {
-        return insert(spec, allowedAddresses, importSource, Optional.empty());
+        return insert(spec, allowedAddresses, connection -> {
+            if (importSource.isPresent()) {
+                ImportRows.begin(connection, spec.databaseId(), importSource.get(), clock.instant());
+            }
+            if (spec.from().isPresent()) {
+                passwords.add(connection, spec);
+            }
+        });
     }
 
     /** Enters a branch. If {@code creator} is a branch key, the branch belongs to it. */
     public CompletionStage<Done> addBranch(DatabaseSpec spec, List<String> allowedAddresses, ApiKey creator) {
-        return insert(
-                spec, allowedAddresses, Optional.empty(), Optional.of(creator).filter(ApiKey::isBranchKey));
+        return insert(spec, allowedAddresses, connection -> {
+            passwords.add(connection, spec);
+            if (creator.isBranchKey()) {
+                KeyBranches.add(connection, spec.databaseId(), creator);
+            }
+        });
     }
 
-    private CompletionStage<Done> insert(
-            DatabaseSpec spec,
-            List<String> allowedAddresses,
-            Optional<String> importSource,
-            Optional<ApiKey> branchKey) {
+    /** Enters a database that a statement or a login creates. If it is a branch, it gets no password of its own. */
+    public CompletionStage<Done> addForSql(
+            DatabaseSpec spec, List<String> allowedAddresses, SiblingRows.Attributes attributes) {
+        return insert(
+                spec, allowedAddresses, connection -> SiblingRows.insert(connection, spec.databaseId(), attributes));
+    }
+
+    /** Writes further rows of a new database, in the same transaction. */
+    private interface FurtherRows {
+        void write(Connection connection) throws SQLException;
+    }
+
+    private CompletionStage<Done> insert(DatabaseSpec spec, List<String> allowedAddresses, FurtherRows further) {
         return sql.transaction(connection -> {
                     try (PreparedStatement tenant = connection.prepareStatement(
                                     "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE");
                             PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.database"
                                     + " (id, tenant_id, name, spec, state, generation, created_at)"
                                     + " VALUES (?, ?, ?, ?::jsonb, ?, 1, ?)")) {
-                        Plan.checkRoom(connection, "database");
+                        if (!SiblingRows.MAINTENANCE.contains(spec.name())) {
+                            Plan.checkRoom(connection, "database");
+                        }
                         tenant.setString(1, spec.tenantId());
                         try (ResultSet rows = tenant.executeQuery()) {
                             if (!rows.next()) {
@@ -113,15 +134,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                         if (!allowedAddresses.isEmpty()) {
                             AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
                         }
-                        if (importSource.isPresent()) {
-                            ImportRows.begin(connection, spec.databaseId(), importSource.get(), clock.instant());
-                        }
+                        further.write(connection);
                         if (spec.from().isPresent()) {
-                            passwords.add(connection, spec);
                             Migrations.refuseOlderPrograms(connection);
-                        }
-                        if (branchKey.isPresent()) {
-                            KeyBranches.add(connection, spec.databaseId(), branchKey.get());
                         }
                         UsageRows.begin(connection, spec, clock.instant());
                         return Done.getInstance();
@@ -330,16 +345,20 @@ public final class DatabaseRows implements DatabaseCatalog {
         List<DatabaseRow> found = new ArrayList<>();
         try (ResultSet rows = select.executeQuery()) {
             while (rows.next()) {
-                String view = rows.getString("view");
-                found.add(new DatabaseRow(
-                        read(rows.getString("spec"), DatabaseSpec.class),
-                        rows.getString("state"),
-                        view == null ? Optional.empty() : Optional.of(read(view, DatabaseView.class)),
-                        rows.getTimestamp("created_at").toInstant(),
-                        rows.getBoolean("deleting")));
+                found.add(row(rows));
             }
         }
         return found;
+    }
+
+    static DatabaseRow row(ResultSet row) throws SQLException {
+        String view = row.getString("view");
+        return new DatabaseRow(
+                read(row.getString("spec"), DatabaseSpec.class),
+                row.getString("state"),
+                view == null ? Optional.empty() : Optional.of(read(view, DatabaseView.class)),
+                row.getTimestamp("created_at").toInstant(),
+                row.getBoolean("deleting"));
     }
 
     @Override

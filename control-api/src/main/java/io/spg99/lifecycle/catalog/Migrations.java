@@ -82,6 +82,7 @@ final class Migrations {
                     statement.execute(script("integrity.sql"));
                     statement.execute(script("imports.sql"));
                     statement.execute(script("audit.sql"));
+                    statement.execute(script("sql-databases.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

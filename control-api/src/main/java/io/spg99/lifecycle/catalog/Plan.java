@@ -11,7 +11,7 @@ import java.util.Optional;
 /** The limits of an account. Compute units and egress apply to a calendar month, in UTC. */
 public enum Plan {
     TRIAL(Optional.of(new Limits(1, 2, 10, 5L << 30))),
-    /** Whatever it wants. */
+    /** This plan has no limits. */
     STANDARD_PAYG(Optional.empty());
 
     /** @param cuHours of all databases together, as {@code egressBytes} is */
@@ -50,7 +50,10 @@ public enum Plan {
         int limit = what.equals("tenant")
                 ? plan.limits().get().tenants()
                 : plan.limits().get().databases();
-        try (PreparedStatement count = connection.prepareStatement("SELECT count(*) FROM catalog." + what);
+        String counted = what.equals("tenant")
+                ? ""
+                : " WHERE name NOT IN ('" + String.join("', '", SiblingRows.MAINTENANCE) + "')";
+        try (PreparedStatement count = connection.prepareStatement("SELECT count(*) FROM catalog." + what + counted);
                 ResultSet row = count.executeQuery()) {
             row.next();
             if (row.getLong(1) >= limit) {

@@ -41,7 +41,8 @@ final class TenantLogins {
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
                     d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
-                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
+                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id),
+                    EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
              FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
              WHERE t.pg_user = ? AND NOT t.deleting)
@@ -49,7 +50,8 @@ final class TenantLogins {
             (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
-                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode', true
+                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode', true,
+                    EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
              FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
              JOIN catalog.database d ON d.name = asked.database
              JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
@@ -235,7 +237,8 @@ final class TenantLogins {
                                 rows.getBoolean(11),
                                 rows.getBoolean(12),
                                 poolMode(rows.getString(13), PoolMode.SESSION),
-                                rows.getBoolean(14)));
+                                rows.getBoolean(14),
+                                rows.getBoolean(15)));
             }
             // Somebody else's role may have a tenant's name: it comes after him, and is not meant.
         } while (rows.next() && tenant && rows.getBoolean(7));

@@ -38,7 +38,7 @@ record ApiRequest(
 
     /** Returns true if the request uses a browser session instead of the key itself. */
     boolean fromConsole() {
-        return header("Authorization").isEmpty();
+        return header("Authorization").isEmpty() && !RequestOrigin.isFromSql(http);
     }
 
     Optional<String> header(String name) {

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -42,10 +43,22 @@ final class CredentialRoutes {
 
     /** Returns the fields with which a client connects to the database. They contain its password. */
     CompletionStage<Map<String, Object>> fields(DatabaseSpec database) {
-        CompletionStage<Optional<Credentials>> found = database.from().isPresent()
-                ? catalog.branchPasswords().find(database)
-                : catalog.tenants().credentials(database.tenantId());
-        return found.thenApply(credentials -> json(database, credentials.orElseThrow(DatabaseAnswers::notFound)));
+        return hasTenantsPassword(database)
+                .thenCompose(shared -> shared
+                        ? catalog.tenants().credentials(database.tenantId())
+                        : catalog.branchPasswords().find(database))
+                .thenApply(credentials -> json(database, credentials.orElseThrow(DatabaseAnswers::notFound)));
+    }
+
+    /** A copy that SQL has made is a branch without a password. A branch that is gone must not count as such a copy. */
+    private CompletionStage<Boolean> hasTenantsPassword(DatabaseSpec database) {
+        return database.from().isEmpty()
+                ? CompletableFuture.completedStage(true)
+                : catalog.siblings()
+                        .withId(database.databaseId())
+                        .thenApply(entry -> entry.flatMap(
+                                        found -> found.attributes().createdBy())
+                                .isPresent());
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
@@ -55,10 +68,14 @@ final class CredentialRoutes {
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
-        return DatabaseRoutes.findRow(catalog, request).thenCompose(row -> {
-            DatabaseSpec database = row.spec();
-            if (database.from().isEmpty()) {
-                throw ApiError.conflict("\"" + database.name() + "\" is not a branch, so it has the tenant's password:"
+        return DatabaseRoutes.findRow(catalog, request).thenCompose(row -> rotate(row.spec()));
+    }
+
+    private CompletionStage<HttpResponse> rotate(DatabaseSpec database) {
+        return hasTenantsPassword(database).thenCompose(shared -> {
+            if (shared) {
+                String reason = database.from().isEmpty() ? "is not a branch" : "was created by SQL";
+                throw ApiError.conflict("\"" + database.name() + "\" " + reason + ", so it has the tenant's password:"
                         + " rotate that with POST /v2/tenants/" + database.tenant() + "/credentials/rotate");
             }
             return catalog.branchPasswords()

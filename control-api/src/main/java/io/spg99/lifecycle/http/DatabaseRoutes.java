@@ -147,7 +147,7 @@ final class DatabaseRoutes {
                                 .thenCompose(checked -> branch(request, tenant, name, parent, checked, start)));
             }
             return fields.forNew(request)
-                    .thenCompose(initial -> groups.place(request, spec(tenant, name, initial))
+                    .thenCompose(initial -> groups.place(request, initial.spec(services, tenant, name))
                             .thenCompose(spec -> catalog.databases()
                                     .add(spec, initial.addresses(), importSource)
                                     .thenApply(added -> spec)))
@@ -172,26 +172,14 @@ final class DatabaseRoutes {
         requireNotReserved(name);
         return fields.forNew(request)
                 .thenCompose(initial -> groups.place(
-                                request, spec(tenant, name, initial).withFrom(from))
+                                request, initial.spec(services, tenant, name).withFrom(from))
                         .thenCompose(placed -> addBranch(request.key(), placed, initial.addresses(), false)));
-    }
-
-    private DatabaseSpec spec(Tenant tenant, String name, SettingFields.Initial initial) {
-        return new DatabaseSpec(
-                services.secrets().id(),
-                name,
-                tenant.id(),
-                tenant.name(),
-                tenant.pgUser(),
-                initial.size(),
-                services.secrets().id(),
-                initial.tunables());
     }
 
     private CompletionStage<HttpResponse> branch(
             ApiRequest request, Tenant tenant, String name, DatabaseRow parent, FromField from, boolean start) {
         return fields.forBranch(request, view(parent))
-                .thenCompose(initial -> groups.place(request, spec(tenant, name, initial))
+                .thenCompose(initial -> groups.place(request, initial.spec(services, tenant, name))
                         .thenCompose(spec -> copy(request.key(), spec, parent, from, start, initial.addresses())));
     }
 
@@ -296,9 +284,8 @@ final class DatabaseRoutes {
                                         STATES.stream().map(Lifecycle::word).toList())));
     }
 
-    /** As last written; a database whose actor wrote nothing yet is shown as it was asked for. */
     static DatabaseView view(DatabaseRow row) {
-        return row.view().orElseGet(() -> DatabaseView.of(row.spec(), row.state(), row.createdAt()));
+        return row.shown();
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {

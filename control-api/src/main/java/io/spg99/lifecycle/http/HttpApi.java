@@ -135,7 +135,9 @@ public final class HttpApi {
                         new ConsoleRoutes(services).routes())
                 .flatMap(List::stream)
                 .toList();
-        return new HttpApi(system, settings, routes, new CatalogRequestServices(system, services));
+        RequestServices requests = new CatalogRequestServices(system, services);
+        SiblingApi.serve(system, services, new SiblingApi(services, settings, requests, sql));
+        return new HttpApi(system, settings, routes, requests);
     }
 
     /**

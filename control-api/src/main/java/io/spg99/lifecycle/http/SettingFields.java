@@ -3,6 +3,8 @@ package io.spg99.lifecycle.http;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
@@ -25,7 +27,21 @@ import java.util.function.Function;
 record SettingFields(ApiServices services, ApiSettings platform) {
 
     /** The settings of a new database. */
-    record Initial(Profile size, Tunables tunables, List<String> addresses) {}
+    record Initial(Profile size, Tunables tunables, List<String> addresses) {
+
+        /** Describes an empty database with these settings and new IDs. */
+        DatabaseSpec spec(ApiServices services, Tenant tenant, String name) {
+            return new DatabaseSpec(
+                    services.secrets().id(),
+                    name,
+                    tenant.id(),
+                    tenant.name(),
+                    tenant.pgUser(),
+                    size,
+                    services.secrets().id(),
+                    tunables);
+        }
+    }
 
     CompletionStage<Initial> forNew(ApiRequest request) {
         return initial(request, read(request.body(), platform::initialValue), platform::initialValue);

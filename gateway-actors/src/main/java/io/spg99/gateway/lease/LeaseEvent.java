@@ -48,6 +48,7 @@ public sealed interface LeaseEvent extends GatewayMessage {
         WRITER_LOST,
         /** Stopped by request; the next Acquire wakes it again. */
         STOPPED,
+        /** The database is deleted, or its owner has terminated its sessions. All sessions end. */
         DELETED
     }
 

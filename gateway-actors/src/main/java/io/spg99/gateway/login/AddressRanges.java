@@ -27,6 +27,13 @@ public final class AddressRanges {
             return (!isIpv4 || hostBits <= Integer.SIZE)
                     && address.shiftRight(hostBits).equals(network);
         }
+
+        boolean contains(Range other) {
+            BigInteger first = other.network.shiftLeft(other.hostBits);
+            boolean isIpv4 = other.hostBits <= Integer.SIZE
+                    && first.shiftRight(Integer.SIZE).equals(IPV4_PREFIX.shiftRight(Integer.SIZE));
+            return other.hostBits <= hostBits && contains(first, isIpv4);
+        }
     }
 
     private final List<Range> ranges;
@@ -70,6 +77,14 @@ public final class AddressRanges {
     /** An empty list allows every client. */
     public boolean allows(SocketAddress client) {
         return ranges.isEmpty() || contains(client);
+    }
+
+    /** Whether each range of {@code other} lies within one of these. An empty list allows every client. */
+    public boolean allowsAllOf(AddressRanges other) {
+        return ranges.isEmpty()
+                || (!other.ranges.isEmpty()
+                        && other.ranges.stream()
+                                .allMatch(wanted -> ranges.stream().anyMatch(range -> range.contains(wanted))));
     }
 
     @Override

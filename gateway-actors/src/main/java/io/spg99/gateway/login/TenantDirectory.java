@@ -1,5 +1,7 @@
 package io.spg99.gateway.login;
 
+import io.spg99.gateway.wire.SqlError;
+import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,14 @@ public interface TenantDirectory {
         return find(user);
     }
 
+    /**
+     * Creates a missing database for a tenant that has proved its password, if a login creates a database of this name.
+     * The result is the client's error if that has failed. Otherwise {@link #find} tells whether the database exists.
+     */
+    default CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+
     /** Whether {@code apiKey} lets somebody use the admin console. Fails if that cannot be asked. */
     default CompletionStage<Boolean> isAdministrator(String apiKey) {
         return CompletableFuture.completedFuture(false);
@@ -39,6 +49,7 @@ public interface TenantDirectory {
      * @param rolePoolMode with {@code SESSION}, every role but the owner gets session mode; with {@code TRANSACTION},
      *     all roles get the mode that the owner would get
      * @param hasOtherLogins whether any role but the owner can log in
+     * @param closed whether it has {@code ALLOW_CONNECTIONS false}
      */
     record Database(
             String id,
@@ -48,7 +59,8 @@ public interface TenantDirectory {
             boolean importing,
             boolean logicalReplication,
             PoolMode rolePoolMode,
-            boolean hasOtherLogins) {
+            boolean hasOtherLogins,
+            boolean closed) {
 
         /** A database that pools only the sessions of its owner. */
         public Database(
@@ -58,7 +70,7 @@ public interface TenantDirectory {
                 AddressRanges allowed,
                 boolean importing,
                 boolean logicalReplication) {
-            this(id, poolMode, verifier, allowed, importing, logicalReplication, PoolMode.SESSION, false);
+            this(id, poolMode, verifier, allowed, importing, logicalReplication, PoolMode.SESSION, false, false);
         }
 
         /** A database without logical replication. */

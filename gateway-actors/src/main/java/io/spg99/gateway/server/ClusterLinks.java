@@ -3,6 +3,8 @@ package io.spg99.gateway.server;
 import io.spg99.gateway.cancel.CancelRelay;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.wire.SqlError;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +56,11 @@ final class ClusterLinks implements TenantDirectory {
     @Override
     public CompletionStage<Optional<Tenant>> find(String user, String database) {
         return ask(link -> link.tenants().find(user, database));
+    }
+
+    @Override
+    public CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
+        return ask(link -> link.tenants().create(pgUser, database, client));
     }
 
     @Override

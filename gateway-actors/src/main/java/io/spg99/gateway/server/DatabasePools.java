@@ -45,7 +45,7 @@ final class DatabasePools {
     /** For a client that comes now; it counts until {@link ServerPool#clientGone}. */
     synchronized ServerPool choose(GatewayContext gateway, String databaseId, Map<String, String> login) {
         ServerPool chosen = pools.stream()
-                .filter(pool -> !pool.readOnly())
+                .filter(pool -> !pool.readOnly() && pool.hasNameOf(login))
                 .min(Comparator.comparingInt(ServerPool::clients))
                 .filter(least -> least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
                 .orElseGet(() -> add(new ServerPool(

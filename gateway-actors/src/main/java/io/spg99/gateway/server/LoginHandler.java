@@ -45,6 +45,8 @@ final class LoginHandler extends ByteToMessageDecoder {
         LAST,
         /** The password check waits: there were wrong ones from the same address. */
         DELAYED,
+        /** The password was right, and the directory may be creating the missing database. */
+        CREATING,
         DONE
     }
 
@@ -154,7 +156,7 @@ final class LoginHandler extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (state == State.ASKING_DIRECTORY || state == State.DELAYED) {
+        if (state == State.ASKING_DIRECTORY || state == State.DELAYED || state == State.CREATING) {
             if (in.readableBytes() > gateway.settings().limits().loginMessage()) {
                 connection.fatal(SqlError.protocolViolation("unexpected message during authentication"));
             }
@@ -252,41 +254,78 @@ final class LoginHandler extends ByteToMessageDecoder {
     }
 
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
+        if (known.databases().containsKey(database) || !known.isOwner() || request.wantsReplica()) {
+            admit(ctx, known, serverFinal);
+            return;
+        }
+        state = State.CREATING;
+        gateway.tenants()
+                .create(known.pgUser(), database, connection.remote)
+                .thenCompose(error -> find().thenAcceptAsync(
+                                found -> onCreated(ctx, error, found.orElse(known), serverFinal), ctx.executor()))
+                .exceptionally(failure -> {
+                    ctx.executor().execute(() -> onDirectoryFailure(failure));
+                    return null;
+                });
+    }
+
+    private void onCreated(ChannelHandlerContext ctx, Optional<SqlError> error, Tenant known, byte[] serverFinal) {
+        if (!connection.closing()) {
+            error.ifPresentOrElse(refusal -> refuse(refusal, serverFinal), () -> admit(ctx, known, serverFinal));
+        }
+    }
+
+    private void refuse(SqlError error, byte[] serverFinal) {
+        state = State.DONE;
+        connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+        connection.fatal(error);
+    }
+
+    /** These checks come after the password, so that a refusal tells a stranger nothing about which databases exist. */
+    private Optional<SqlError> refusal(TenantDirectory.Database found) {
+        if (!found.allowed().allows(connection.remote)) {
+            return Optional.of(
+                    notAllowed("Connect from another address, or add this one to the database's allowed_addresses."));
+        }
+        if (found.closed()) {
+            return Optional.of(new SqlError(
+                    "55000",
+                    "database \"" + database + "\" is not currently accepting connections",
+                    "Run ALTER DATABASE ... ALLOW_CONNECTIONS true in another database of the tenant."));
+        }
+        if (!found.admits(parameters.getOrDefault("application_name", ""))) {
+            return Optional.of(new SqlError(
+                    "57P03",
+                    "the import into database \"" + database + "\" is unfinished",
+                    "'spg99 db show' tells its status. Wait for the import or its cutover, or run it again if it has"
+                            + " failed."));
+        }
+        if (request.wantsReplication() && !found.logicalReplication()) {
+            return Optional.of(new SqlError(
+                    "0A000",
+                    "logical replication is off for database \"" + database + "\"",
+                    "Turn it on with 'spg99 db set TENANT/" + database
+                            + " --logical-replication on'. For a single copy, use pg_dump."));
+        }
+        return Optional.empty();
+    }
+
+    private void admit(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
         state = State.DONE;
         TenantDirectory.Database found = known.databases().get(database);
         if (found != null) {
             connection.inDatabase = ", database=" + found.id();
         }
-        // Checked after the password, so that the refusal tells a stranger nothing about which databases exist.
-        if (found != null && !found.allowed().allows(connection.remote)) {
-            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
-            connection.fatal(
-                    notAllowed("Connect from another address, or add this one to the database's allowed_addresses."));
-            return;
-        }
-        if (found != null && !found.admits(parameters.getOrDefault("application_name", ""))) {
-            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
-            connection.fatal(new SqlError(
-                    "57P03",
-                    "the import into database \"" + database + "\" is unfinished",
-                    "'spg99 db show' tells its status. Wait for the import or its cutover, or run it again if it has"
-                            + " failed."));
-            return;
-        }
-        if (found != null && request.wantsReplication() && !found.logicalReplication()) {
-            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
-            connection.fatal(new SqlError(
-                    "0A000",
-                    "logical replication is off for database \"" + database + "\"",
-                    "Turn it on with 'spg99 db set TENANT/" + database
-                            + " --logical-replication on'. For a single copy, use pg_dump."));
+        Optional<SqlError> refusal = Optional.ofNullable(found).flatMap(this::refusal);
+        if (refusal.isPresent()) {
+            refuse(refusal.get(), serverFinal);
             return;
         }
         boolean room = connection.loggedIn();
         if (found == null || !room) {
-            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
-            connection.fatal(
-                    found == null ? new SqlError("3D000", "database \"" + database + "\" does not exist") : TOO_MANY);
+            refuse(
+                    found == null ? new SqlError("3D000", "database \"" + database + "\" does not exist") : TOO_MANY,
+                    serverFinal);
             return;
         }
         ClientSession session = session(known, found);

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import io.spg99.gateway.lease.GatewayRegistry;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -29,6 +30,11 @@ record PoolContext(
     /** Whether the pool belongs to a {@link ReadRouter}. */
     boolean readOnly() {
         return login.containsKey(LoginRequest.READ_ONLY);
+    }
+
+    /** A database keeps its ID when it is renamed, and a pool that logs in with the old name may still exist. */
+    boolean hasNameOf(Map<String, String> other) {
+        return Objects.equals(login.get("database"), other.get("database"));
     }
 
     /** The startup parameters of a shared server connection of this role. */

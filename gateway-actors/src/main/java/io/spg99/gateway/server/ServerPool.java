@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +70,10 @@ final class ServerPool implements LeaseHolder {
 
     boolean readOnly() {
         return context.readOnly();
+    }
+
+    boolean hasNameOf(Map<String, String> login) {
+        return context.hasNameOf(login);
     }
 
     boolean servesReplica() {

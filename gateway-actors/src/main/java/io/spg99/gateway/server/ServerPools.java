@@ -68,7 +68,7 @@ final class ServerPools {
     /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. From any thread. */
     ReadRouter routerOf(GatewayContext gateway, String databaseId, Map<String, String> login) {
         return routers.compute(databaseId, (id, known) -> {
-            ReadRouter router = known == null
+            ReadRouter router = known == null || !known.waitingPool().hasNameOf(login)
                     ? ReadRouter.start(new PoolContext(
                             gateway,
                             loops.get(),

@@ -178,7 +178,15 @@ final class GatewayFixture {
 
     private Optional<TenantDirectory.Tenant> login(String user) {
         TenantDirectory.Database served = new TenantDirectory.Database(
-                "db-1", poolMode, Optional.of(BRANCH_VERIFIER), allowed, false, true, rolePoolMode, !roles.isEmpty());
+                "db-1",
+                poolMode,
+                Optional.of(BRANCH_VERIFIER),
+                allowed,
+                false,
+                true,
+                rolePoolMode,
+                !roles.isEmpty(),
+                false);
         return user.equals(postgres.owner()) || roles.contains(user)
                 ? Optional.of(tenant(user, postgres.owner(), served))
                 : Optional.empty();

@@ -195,6 +195,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Stops the writer, or cancels its start; answered at once. */
     public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
+    /** Ends all sessions, also the pooled ones that outlive a stop, and stops the writer; answered at once. */
+    public record Disconnect(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
+
     /** @param size empty to leave it as it is */
     public record Change(Tunables tunables, Optional<Profile> size, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
@@ -573,6 +576,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Look look -> answer(look.replyTo(), StatementsSeen.ASLEEP);
             case Start start -> answer(start.replyTo(), new DatabaseReply.NotFound());
             case Stop stop -> answer(stop.replyTo(), new DatabaseReply.NotFound());
+            case Disconnect disconnect -> answer(disconnect.replyTo(), new DatabaseReply.NotFound());
             case Change change -> answer(change.replyTo(), new DatabaseReply.NotFound());
             case Rename rename -> answer(rename.replyTo(), new DatabaseReply.NotFound());
             case Scale scale -> answer(scale.replyTo(), new DatabaseReply.NotFound());
@@ -618,6 +622,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Look look -> runNow(() -> statements.onLook(database, look));
             case Start start -> perform(database, waking.onStart(database, start.subscribed(), start.replyTo()));
             case Stop stop -> perform(database, stopping.onStop(database, stop.replyTo()));
+            case Disconnect disconnect -> perform(database, stopping.onDisconnect(database, disconnect.replyTo()));
             case Change change -> perform(database, reconfiguration.onChange(database, change));
             case Rename rename -> perform(database, renaming.onRename(database, rename));
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));

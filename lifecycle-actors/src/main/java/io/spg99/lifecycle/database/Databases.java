@@ -31,6 +31,11 @@ public interface Databases {
 
     CompletionStage<DatabaseReply> stop(String databaseId);
 
+    /** Like {@link #stop}, but also ends the pooled sessions. Only a node of format 7 knows this request. */
+    default CompletionStage<DatabaseReply> disconnect(String databaseId) {
+        return stop(databaseId);
+    }
+
     /** @param size empty to leave it as it is */
     CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size);
 

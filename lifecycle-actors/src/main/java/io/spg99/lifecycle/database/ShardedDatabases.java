@@ -144,6 +144,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> disconnect(String databaseId) {
+        return ask(databaseId, Database.Disconnect::new, askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> stop(String databaseId) {
         return ask(databaseId, Database.Stop::new, askTimeout);
     }

@@ -11,6 +11,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.FirstColumn;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
 import io.spg99.tests.cluster.MachineLosses.Loss;
@@ -338,6 +339,36 @@ class ClusterIT {
             }
         }
         throw new AssertionError(node + " is not listed");
+    }
+
+    /** It follows the rolling upgrade, because it keeps the earlier release out. */
+    @Test
+    @Order(4)
+    void whenSqlCreatesAndDropsADatabaseAtOneGateway_thenTheOtherGatewayAgreesAtOnce() throws SQLException {
+        try (Connection admin = connect("postgres", MachineCluster.GATEWAY);
+                Statement statement = admin.createStatement()) {
+            for (String options : List.of("", " TEMPLATE postgres", "")) {
+                assertEquals(
+                        "3D000",
+                        assertThrows(SQLException.class, () -> connect("by_sql", MachineCluster.ALL))
+                                .getSQLState());
+                statement.execute("CREATE DATABASE by_sql" + options);
+                try (Connection client = connect("by_sql", MachineCluster.ALL);
+                        Statement inNew = client.createStatement()) {
+                    inNew.execute("CREATE TABLE names AS SELECT datname FROM pg_database");
+                    assertEquals(
+                            1, FirstColumn.number(client, "SELECT count(*) FROM names WHERE datname = 'postgres'"));
+                }
+                statement.execute("DROP DATABASE by_sql");
+            }
+        }
+    }
+
+    private Connection connect(String database, int gateway) throws SQLException {
+        return DriverManager.getConnection(
+                cluster.jdbcUrl(database, gateway),
+                tenant.path("pg_user").asText(),
+                tenant.path("pg_password").asText());
     }
 
     /** As while its machine is moved to other hardware: the others go on without it, and it joins again. */

@@ -105,6 +105,17 @@ public final class Stopping {
         };
     }
 
+    /** Gateways end all sessions of a database only for the reason that a deletion gives. */
+    public Step.Go onDisconnect(Existing database, ActorRef<DatabaseReply> replyTo) {
+        if (database.lifecycle() == Lifecycle.BOOTING || database.scaleState().pastTheWriter()) {
+            return actor.reply(replyTo, new DatabaseReply.Unavailable("the database is starting a server: try again"));
+        }
+        PoolsCommand gone = new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED);
+        return database.lifecycle() == Lifecycle.READY
+                ? status.acceptAfter(stopWriter(database, StopCause.REQUESTED, gone), replyTo)
+                : actor.reply(replyTo, status.accepted(database));
+    }
+
     private void cancelDeferredWake(Existing database) {
         if (demand.isWakeDeferred()) {
             actor.timers().cancel(Timer.RETRY);
@@ -289,6 +300,10 @@ public final class Stopping {
     // ---- the stop itself ----------------------------------------------------------------------------------------
 
     private Step.Go stopWriter(Existing database, StopCause cause) {
+        return stopWriter(database, cause, writerGone(cause));
+    }
+
+    private Step.Go stopWriter(Existing database, StopCause cause, PoolsCommand gone) {
         return Step.go(
                 "stop: cause=" + cause,
                 state -> {
@@ -300,7 +315,7 @@ public final class Stopping {
                     handoff.cancel();
                     demand.clearInterrupted();
                     cancelDeferred();
-                    pools.tell(writerGone(cause));
+                    pools.tell(gone);
                     maintenance.forget();
                     if (cause == StopCause.RESTORE) {
                         // A clean shutdown would only make clients wait for a state that is being replaced.

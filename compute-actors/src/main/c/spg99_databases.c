@@ -1,0 +1,51 @@
+/*
+ * Lets SQL reach the tenant's other databases, its siblings. Each of them has a server of its own, so this server knows
+ * nothing about them and asks the platform.
+ *
+ * Loaded by shared_preload_libraries into stock PostgreSQL 17, after spg99_owner and before spg99_read_only. The parts
+ * are in the directory spg99_databases:
+ *
+ *    statements.c  passes CREATE DATABASE, and each statement that names a sibling, to the platform
+ *    queries.c     adds the siblings to queries of pg_database, and to those that end sessions
+ *    functions.c   lets built-in functions accept a sibling's name or OID
+ *    siblings.c    keeps the list of siblings for the length of a statement
+ *    agent.c       sends a request and waits for its answer
+ */
+#include "spg99_databases/databases.h"
+
+PG_MODULE_MAGIC;
+
+static ProcessUtility_hook_type next_utility;
+static planner_hook_type next_planner;
+
+static void
+databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
+                  ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
+                  QueryCompletion *completion)
+{
+    if (!run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
+        next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
+}
+
+/* The planner is the last step that sees a query, so a view's stored definition stays as its author wrote it. */
+static PlannedStmt *
+databases_planner(Query *query, const char *text, int options, ParamListInfo parameters)
+{
+    /* Only a query that reads pg_database has locked it. A superuser manages this server, and needs its real rows. */
+    if (CheckRelationOidLockedByMe(DatabaseRelationId, AccessShareLock, false) && !superuser())
+        add_siblings(query);
+    return next_planner(query, text, options, parameters);
+}
+
+void
+_PG_init(void)
+{
+    if (!process_shared_preload_libraries_in_progress)
+        return;
+    define_list_parameter();
+    wrap_functions();
+    next_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
+    ProcessUtility_hook = databases_utility;
+    next_planner = planner_hook ? planner_hook : standard_planner;
+    planner_hook = databases_planner;
+}

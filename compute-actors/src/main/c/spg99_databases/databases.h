@@ -1,0 +1,68 @@
+/* What the files of the library spg99_databases share. spg99_databases.c describes the library. */
+#ifndef SPG99_DATABASES_H
+#define SPG99_DATABASES_H
+
+#include <string.h>
+
+#include "../spg99_support.h"
+
+/* Reading this parameter returns the siblings as JSON. So a query needs no function that a catalog would have to list. */
+#define LIST_PARAMETER "spg99.databases"
+
+/* The OID of a sibling is at least this. It also serves as a process ID, which never is that high. */
+#define FIRST_SIBLING_OID (1U << 30)
+
+/*** agent.c ***/
+
+/* Texts that each end with a zero byte. */
+typedef struct
+{
+    char *bytes;
+    size_t length;
+} Fields;
+
+Fields new_request(const char *kind, const char *database);
+void add_option(Fields *request, const char *name, const char *value);
+
+/* Raises the answer's error or notice, and returns the fields that follow it. */
+Fields ask_platform(Fields request);
+
+/* Removes and returns the first field. It is empty if none is left. */
+const char *next_field(Fields *fields);
+
+void fail(int code, const char *message, const char *hint);
+
+/*** siblings.c ***/
+
+typedef struct
+{
+    Oid oid;
+    const char *name;
+    int64_t bytes;
+} Sibling;
+
+/* Whether the role is the tenant's user. No other role exists in a sibling, whatever its name or its memberships. */
+bool is_tenant(Oid role);
+
+void define_list_parameter(void);
+
+/* These return NULL if there is no such sibling, or if the current user may not know of it. */
+const Sibling *sibling_named(const char *name);
+const Sibling *sibling_with_oid(Oid oid);
+
+/*** statements.c ***/
+
+/* Returns false if the statement concerns only this server. */
+bool run_on_platform(const PlannedStmt *planned, const char *text, bool top_level);
+
+void end_sessions_of(const char *database);
+
+/*** queries.c ***/
+
+void add_siblings(Query *query);
+
+/*** functions.c ***/
+
+void wrap_functions(void);
+
+#endif

@@ -1,0 +1,114 @@
+/* Lets the built-in functions that tools apply to the rows of pg_database accept a sibling. None of them wakes it. */
+#include "databases.h"
+#include "../spg99_builtins.h"
+
+typedef struct Function Function;
+
+typedef enum
+{
+    NO_ROLE,
+    ROLE_NAME,
+    ROLE_OID
+} RoleArgument;
+
+typedef enum
+{
+    AS_OID,
+    AS_NAME,
+    AS_TEXT
+} DatabaseArgument;
+
+struct Function
+{
+    Oid oid;
+    Datum (*for_sibling)(const Function *function, FunctionCallInfo call, const Sibling *sibling);
+    RoleArgument role;
+    DatabaseArgument database;
+    PGFunction original;
+};
+
+/* The database follows the role, if there is one. */
+static Datum *
+database_argument(const Function *function, FunctionCallInfo call)
+{
+    return &call->args[function->role == NO_ROLE ? 0 : 1].value;
+}
+
+static Datum
+size(const Function *function, FunctionCallInfo call, const Sibling *sibling)
+{
+    (void) function;
+    (void) call;
+    return (Datum) sibling->bytes;
+}
+
+static Datum
+terminate(const Function *function, FunctionCallInfo call, const Sibling *sibling)
+{
+    (void) function;
+    (void) call;
+    end_sessions_of(sibling->name);
+    return true;
+}
+
+/* The tenant's user owns each sibling as it owns this database, and no other role of this server exists there. */
+static Datum
+privilege(const Function *function, FunctionCallInfo call, const Sibling *sibling)
+{
+    Datum *database = database_argument(function, call);
+    Datum given = *database;
+    Datum role = call->args[0].value;
+    Datum granted;
+
+    (void) sibling;
+    *database = function->database == AS_OID ? MyDatabaseId : (Datum) cstring_to_text(get_database_name(MyDatabaseId));
+    granted = function->original(call);
+    /* The executor passes a constant argument only once for all rows. */
+    *database = given;
+    if (function->role == NO_ROLE)
+        return granted;
+    return is_tenant(function->role == ROLE_OID ? (Oid) role : get_role_oid((const char *) role, true)) && granted;
+}
+
+static Function functions[] = {{F_PG_DATABASE_SIZE_OID, size, NO_ROLE, AS_OID, NULL},
+                               {F_PG_DATABASE_SIZE_NAME, size, NO_ROLE, AS_NAME, NULL},
+                               {F_PG_TERMINATE_BACKEND, terminate, NO_ROLE, AS_OID, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_OID_TEXT, privilege, NO_ROLE, AS_OID, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_TEXT_TEXT, privilege, NO_ROLE, AS_TEXT, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_NAME_OID_TEXT, privilege, ROLE_NAME, AS_OID, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_NAME_TEXT_TEXT, privilege, ROLE_NAME, AS_TEXT, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_OID_OID_TEXT, privilege, ROLE_OID, AS_OID, NULL},
+                               {F_HAS_DATABASE_PRIVILEGE_OID_TEXT_TEXT, privilege, ROLE_OID, AS_TEXT, NULL}};
+
+static const Sibling *
+sibling_in(const Function *function, FunctionCallInfo call)
+{
+    Datum value = *database_argument(function, call);
+
+    if (function->database == AS_OID)
+        return sibling_with_oid((Oid) value);
+    return sibling_named(function->database == AS_NAME ? (const char *) value : text_to_cstring((const text *) value));
+}
+
+static Datum
+call_wrapped(FunctionCallInfo call)
+{
+    for (size_t i = 0; i < LENGTH(functions); i++)
+    {
+        if (functions[i].oid == call->flinfo->fn_oid)
+        {
+            const Sibling *sibling = sibling_in(&functions[i], call);
+
+            return sibling == NULL ? functions[i].original(call) : functions[i].for_sibling(&functions[i], call, sibling);
+        }
+    }
+    fail(ERRCODE_FEATURE_NOT_SUPPORTED, "a built-in function was called under another name", NULL);
+    return 0;
+}
+
+void
+wrap_functions(void)
+{
+    for (size_t i = 0; i < LENGTH(functions); i++)
+        functions[i].original = replace_builtin(functions[i].oid, call_wrapped);
+}

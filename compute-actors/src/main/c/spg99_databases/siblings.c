@@ -1,0 +1,108 @@
+/* Keeps the list of siblings for the length of one statement, which may look at each of them several times. */
+#include <stdlib.h>
+
+#include "databases.h"
+
+#define FIELDS_OF_SIBLING 3
+
+/* One allocation holds the array and, after it, the texts. It is NULL before the first list. */
+static Sibling *siblings;
+static int count;
+static const char *as_json;
+static TimestampTz statement_start;
+
+/* A query looks at the siblings in their order, so each search begins where the last one ended. */
+static int last_found;
+
+bool
+is_tenant(Oid role)
+{
+    return role != 0 && role == database_owner();
+}
+
+static int
+count_fields(Fields fields)
+{
+    int found = 0;
+
+    for (size_t i = 0; i < fields.length; i++)
+        found += fields.bytes[i] == '\0';
+    return found;
+}
+
+static void
+keep(Fields answer)
+{
+    int listed = count_fields(answer) / FIELDS_OF_SIBLING;
+    Sibling *kept = MemoryContextAlloc(TopMemoryContext, listed * sizeof(Sibling) + answer.length);
+    Fields fields = {memcpy(kept + listed, answer.bytes, answer.length), answer.length};
+
+    if (siblings != NULL)
+        pfree(siblings);
+    siblings = kept;
+    count = listed;
+    last_found = 0;
+    as_json = next_field(&fields);
+    for (int i = 0; i < count; i++)
+    {
+        siblings[i].oid = (Oid) strtoul(next_field(&fields), NULL, 10);
+        siblings[i].name = next_field(&fields);
+        siblings[i].bytes = strtoll(next_field(&fields), NULL, 10);
+    }
+}
+
+/* Returns false if the current user has no siblings to see. */
+static bool
+load(void)
+{
+    if (!is_tenant(GetUserId()))
+        return false;
+    if (siblings == NULL || statement_start != GetCurrentStatementStartTimestamp())
+    {
+        keep(ask_platform(new_request("list", "")));
+        statement_start = GetCurrentStatementStartTimestamp();
+    }
+    return true;
+}
+
+static const Sibling *
+find(Oid oid, const char *name)
+{
+    if (!load())
+        return NULL;
+    for (int i = 0; i < count; i++)
+    {
+        int at = (last_found + i) % count;
+
+        if (name != NULL ? strcmp(siblings[at].name, name) == 0 : siblings[at].oid == oid)
+            return &siblings[last_found = at];
+    }
+    return NULL;
+}
+
+const Sibling *
+sibling_named(const char *name)
+{
+    return get_database_oid(name, true) != 0 ? NULL : find(0, name);
+}
+
+const Sibling *
+sibling_with_oid(Oid oid)
+{
+    return oid < FIRST_SIBLING_OID ? NULL : find(oid, NULL);
+}
+
+static const char *
+show_list(void)
+{
+    return load() ? as_json : "[]";
+}
+
+void
+define_list_parameter(void)
+{
+    static char *unused;
+
+    DefineCustomStringVariable(LIST_PARAMETER, "Lists the other databases of the tenant.", NULL, &unused, "",
+                               PGC_INTERNAL, GUC_NO_SHOW_ALL, NULL, NULL, show_list);
+}

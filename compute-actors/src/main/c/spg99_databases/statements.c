@@ -1,0 +1,195 @@
+/*
+ * Passes CREATE DATABASE, and each statement that names a sibling, to the platform.
+ *
+ * This file decides who may ask, and when. The platform checks the names and the options. A statement that changes a
+ * sibling's own catalog, such as GRANT, travels as text and runs in that sibling.
+ */
+#include "databases.h"
+
+/* What a statement asks of the platform. */
+typedef struct
+{
+    const char *kind;
+    const char *database;
+    /* Each element is a DefElem. */
+    const List *options;
+} Intent;
+
+static const Intent LOCAL = {NULL, NULL, NULL};
+
+static bool
+is_local(const char *database)
+{
+    return database == NULL || get_database_oid(database, true) != 0;
+}
+
+static Intent
+forwarded(const char *database)
+{
+    return is_local(database) ? LOCAL : (Intent){"run", database, NULL};
+}
+
+static Intent
+forwarded_object(ObjectType type, const Node *name)
+{
+    return type == OBJECT_DATABASE ? forwarded(AS(String, name)->sval) : LOCAL;
+}
+
+static Intent
+forwarded_setting(const char *database, const VariableSetStmt *setting)
+{
+    if (!is_local(database) && setting->kind == VAR_SET_CURRENT)
+        fail(ERRCODE_FEATURE_NOT_SUPPORTED, "SET FROM CURRENT is not supported for another database",
+             "Name the value.");
+    return forwarded(database);
+}
+
+static Intent
+forwarded_grant(const GrantStmt *grant)
+{
+    for (int i = 0; grant->objtype == OBJECT_DATABASE && i < length_of(grant->objects); i++)
+    {
+        Intent intent = forwarded_object(OBJECT_DATABASE, element_of(grant->objects, i));
+
+        if (intent.kind != NULL && length_of(grant->objects) > 1)
+            fail(ERRCODE_FEATURE_NOT_SUPPORTED, "privileges on several databases cannot be changed in one statement",
+                 "Use one statement for each database.");
+        if (intent.kind != NULL)
+            return intent;
+    }
+    return LOCAL;
+}
+
+static Intent
+intent_of(const Node *statement)
+{
+    switch (statement->type)
+    {
+        case T_CreatedbStmt:
+            return (Intent){"create", AS(CreatedbStmt, statement)->dbname, AS(CreatedbStmt, statement)->options};
+        case T_DropdbStmt:
+            return (Intent){"drop", AS(DropdbStmt, statement)->dbname, AS(DropdbStmt, statement)->options};
+        case T_RenameStmt:
+            return AS(RenameStmt, statement)->renameType == OBJECT_DATABASE
+                       ? (Intent){"rename", AS(RenameStmt, statement)->subname, NULL}
+                       : LOCAL;
+        case T_AlterDatabaseStmt:
+        {
+            const AlterDatabaseStmt *alter = AS(AlterDatabaseStmt, statement);
+
+            return is_local(alter->dbname) ? LOCAL : (Intent){"alter", alter->dbname, alter->options};
+        }
+        case T_AlterDatabaseRefreshCollStmt:
+            return forwarded(AS(AlterDatabaseRefreshCollStmt, statement)->dbname);
+        case T_AlterDatabaseSetStmt:
+            return forwarded_setting(AS(AlterDatabaseSetStmt, statement)->dbname,
+                                     AS(AlterDatabaseSetStmt, statement)->setstmt);
+        case T_AlterRoleSetStmt:
+            return forwarded_setting(AS(AlterRoleSetStmt, statement)->database,
+                                     AS(AlterRoleSetStmt, statement)->setstmt);
+        case T_AlterOwnerStmt:
+            return forwarded_object(AS(AlterOwnerStmt, statement)->objectType, AS(AlterOwnerStmt, statement)->object);
+        case T_CommentStmt:
+            return forwarded_object(AS(CommentStmt, statement)->objtype, AS(CommentStmt, statement)->object);
+        case T_SecLabelStmt:
+            return forwarded_object(AS(SecLabelStmt, statement)->objtype, AS(SecLabelStmt, statement)->object);
+        case T_GrantStmt:
+            return forwarded_grant(AS(GrantStmt, statement));
+        default:
+            return LOCAL;
+    }
+}
+
+/* The answer is the same whether or not the database exists, so it tells another role no name. */
+static void
+require_tenant(const Intent *intent)
+{
+    if (!is_tenant(GetUserId()))
+        fail(ERRCODE_INSUFFICIENT_PRIVILEGE,
+             psprintf("permission denied to %s database", strcmp(intent->kind, "run") == 0 ? "alter" : intent->kind),
+             psprintf("Only the tenant's user \"%s\" can create databases or change other ones.",
+                      GetUserNameFromId(database_owner(), false)));
+}
+
+static void
+refuse_own_database(const Node *statement, const char *database)
+{
+    if (get_database_oid(database, true) != MyDatabaseId)
+        return;
+    if (statement->type == T_DropdbStmt)
+        fail(ERRCODE_OBJECT_IN_USE, "cannot drop the currently open database",
+             "Connect to another database of the tenant, such as \"postgres\".");
+    if (statement->type == T_RenameStmt)
+        fail(ERRCODE_FEATURE_NOT_SUPPORTED, "current database cannot be renamed",
+             "Connect to another database of the tenant, such as \"postgres\".");
+}
+
+/* The platform's work cannot be rolled back with a transaction of this server. */
+static void
+require_own_transaction(const Node *statement, const Intent *intent, bool top_level)
+{
+    const char *command = GetCommandTagName(CreateCommandTag((Node *) statement));
+
+    PreventCommandIfReadOnly(command);
+    if (statement->type != T_CreatedbStmt && statement->type != T_DropdbStmt)
+        command = psprintf("%s for database \"%s\", which is not the current one,", command, intent->database);
+    PreventInTransactionBlock(top_level, command);
+}
+
+static void
+add_options(Fields *request, const List *options)
+{
+    for (int i = 0; i < length_of(options); i++)
+    {
+        DefElem *option = element_of(options, i);
+
+        for (int earlier = 0; earlier < i; earlier++)
+            if (strcmp(AS(DefElem, element_of(options, earlier))->defname, option->defname) == 0)
+                fail(ERRCODE_SYNTAX_ERROR, "conflicting or redundant options", NULL);
+        /* FORCE has no value, and neither has an option that is set to DEFAULT. */
+        add_option(request, option->defname, option->arg == NULL ? "" : defGetString(option));
+    }
+}
+
+/* The text may hold several statements. A length of 0 means the rest of it. */
+static const char *
+text_of(const PlannedStmt *planned, const char *text)
+{
+    const char *start = planned->stmt_location < 0 ? text : text + planned->stmt_location;
+
+    return planned->stmt_len > 0 ? pnstrdup(start, (size_t) planned->stmt_len) : start;
+}
+
+bool
+run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
+{
+    const Node *statement = planned->utilityStmt;
+    Intent intent = intent_of(statement);
+    Fields request;
+
+    if (intent.kind == NULL || superuser())
+        return false;
+    require_tenant(&intent);
+    require_own_transaction(statement, &intent, top_level);
+    refuse_own_database(statement, intent.database);
+    request = new_request(intent.kind, intent.database);
+    add_options(&request, intent.options);
+    if (statement->type == T_DropdbStmt && AS(DropdbStmt, statement)->missing_ok)
+        add_option(&request, "if_exists", "");
+    if (statement->type == T_RenameStmt)
+        add_option(&request, "to", AS(RenameStmt, statement)->newname);
+    if (strcmp(intent.kind, "run") == 0)
+    {
+        add_option(&request, "command", GetCommandTagName(CreateCommandTag((Node *) statement)));
+        add_option(&request, "sql", text_of(planned, text));
+    }
+    ask_platform(request);
+    return true;
+}
+
+void
+end_sessions_of(const char *database)
+{
+    PreventCommandIfReadOnly("pg_terminate_backend() for another database");
+    ask_platform(new_request("disconnect", database));
+}

@@ -1,0 +1,101 @@
+package io.spg99.compute.sibling;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.compute.sibling.SiblingAnswer.Message;
+import io.spg99.compute.sibling.SiblingAnswer.Sibling;
+import io.spg99.compute.sibling.SiblingRequest.Kind;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads the requests of {@code spg99_databases/agent.c} and writes their answers. Each field ends with a zero byte.
+ *
+ * <pre>
+ * request  kind, database, and a name and a value for each option
+ * answer   SQLSTATE, message, detail, hint, the siblings as JSON, and an OID, a name and a size for each sibling
+ * </pre>
+ *
+ * The keys of the JSON objects are the columns of {@code pg_database} and {@code pg_stat_activity}.
+ */
+final class RequestCodec {
+
+    /** The library has the same limit. */
+    static final int MAX_REQUEST_BYTES = 32 * 1024;
+
+    /** The OIDs of siblings lie above those of this server, and fit into the signed integers of client programs. */
+    private static final int FIRST_OID = 1 << 30;
+
+    private static final Message NO_MESSAGE = new Message("", "", "", "");
+
+    private RequestCodec() {}
+
+    /** Returns empty if the bytes are no request that a session may make. */
+    static Optional<SiblingRequest> read(byte[] bytes, String id, String databaseId) {
+        String[] fields = new String(bytes, UTF_8).split("\0", -1);
+        if (fields.length < 3 || fields.length % 2 == 0 || !fields[fields.length - 1].isEmpty()) {
+            return Optional.empty();
+        }
+        Map<String, String> options = new HashMap<>();
+        for (int i = 2; i + 1 < fields.length; i += 2) {
+            options.put(fields[i], fields[i + 1]);
+        }
+        return Stream.of(Kind.values())
+                .filter(kind -> kind != Kind.OPEN && kind.name().equalsIgnoreCase(fields[0]))
+                .findFirst()
+                .map(kind -> new SiblingRequest(id, databaseId, kind, fields[1], options));
+    }
+
+    /** @param owner the tenant's user */
+    static byte[] write(SiblingAnswer answer, String owner) {
+        Message message = answer.message().orElse(NO_MESSAGE);
+        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+        List<String> index = new ArrayList<>();
+        Set<Integer> taken = new HashSet<>();
+        for (Sibling sibling : answer.databases()) {
+            int oid = oidOf(sibling.id().hashCode());
+            while (!taken.add(oid)) {
+                oid = oidOf(oid + 1);
+            }
+            describe(rows.addObject(), sibling, oid, owner);
+            index.addAll(List.of(Integer.toString(oid), sibling.name(), Long.toString(sibling.bytes())));
+        }
+        return Stream.concat(
+                        Stream.of(
+                                message.sqlState(), message.text(), message.detail(), message.hint(), rows.toString()),
+                        index.stream())
+                .map(field -> field.replace("\0", "") + '\0')
+                .collect(Collectors.joining())
+                .getBytes(UTF_8);
+    }
+
+    private static int oidOf(int hash) {
+        return FIRST_OID + Math.floorMod(hash, FIRST_OID);
+    }
+
+    private static void describe(ObjectNode row, Sibling sibling, int oid, String owner) {
+        row.put("oid", oid)
+                .put("datname", sibling.name())
+                .put("datlocprovider", sibling.icuLocale().isPresent() ? "i" : "b")
+                .put("datlocale", sibling.icuLocale().orElse("C.UTF-8"))
+                .put("datistemplate", sibling.template())
+                .put("datallowconn", sibling.allowsConnections())
+                .put("dathasloginevt", false)
+                .put("datconnlimit", -1)
+                .putNull("datcollversion")
+                .putNull("datacl");
+        if (sibling.managed()) {
+            row.put("datid", oid).put("pid", oid).put("usename", owner).put("backend_type", "client backend");
+        }
+    }
+}

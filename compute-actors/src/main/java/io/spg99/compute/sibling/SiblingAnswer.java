@@ -1,0 +1,59 @@
+package io.spg99.compute.sibling;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The outcome of a {@link SiblingRequest}.
+ *
+ * @param message   the error or the notice that the session gets
+ * @param databases the siblings in the order of their names, if the request asked for them
+ */
+public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) {
+
+    public static final SiblingAnswer DONE = new SiblingAnswer(Optional.empty(), List.of());
+
+    /** An empty detail or hint is left out. */
+    public record Message(String sqlState, String text, String detail, String hint) {
+
+        private static final String SUCCESS = "00000";
+
+        public boolean failed() {
+            return !sqlState.equals(SUCCESS);
+        }
+    }
+
+    /**
+     * @param icuLocale empty if the database sorts by code point
+     * @param managed   whether SQL may drop it, rename it and end its sessions
+     * @param bytes     what its present state takes in object storage
+     */
+    public record Sibling(
+            String id,
+            String name,
+            Optional<String> icuLocale,
+            boolean template,
+            boolean allowsConnections,
+            boolean managed,
+            long bytes) {}
+
+    public SiblingAnswer {
+        databases = List.copyOf(databases);
+    }
+
+    public static SiblingAnswer of(Message message) {
+        return new SiblingAnswer(Optional.of(message), List.of());
+    }
+
+    public static SiblingAnswer of(List<Sibling> databases) {
+        return new SiblingAnswer(Optional.empty(), databases);
+    }
+
+    public static SiblingAnswer notice(String text, String hint) {
+        return of(new Message(Message.SUCCESS, text, "", hint));
+    }
+
+    public static SiblingAnswer error(String sqlState, String text, String hint) {
+        return of(new Message(sqlState, text, "", hint));
+    }
+}

@@ -1,0 +1,161 @@
+package io.spg99.lifecycle.sibling;
+
+import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.settings.DatabaseSetting;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The options of {@code CREATE DATABASE} or {@code ALTER DATABASE}. Each method that reads them throws a {@link Refusal}
+ * for an option that the platform cannot honour, so that none is ignored.
+ *
+ * @param locale in the canonical form of the setting {@code locale}
+ */
+record DatabaseOptions(
+        Optional<String> template,
+        Optional<String> locale,
+        Optional<Boolean> isTemplate,
+        Optional<Boolean> allowsConnections,
+        Optional<Integer> connectionLimit) {
+
+    private static final Set<String> OF_ALTER =
+            Set.of("is_template", "allow_connections", "connection_limit", "tablespace");
+
+    /** A copy is always a branch, so the strategy makes no difference. Letters are always those of Unicode. */
+    private static final Set<String> ONLY_OF_CREATE = Set.of(
+            "owner",
+            "template",
+            "encoding",
+            "strategy",
+            "locale_provider",
+            "locale",
+            "lc_collate",
+            "lc_ctype",
+            "icu_locale",
+            "builtin_locale");
+
+    private static final Set<String> UNSUPPORTED = Set.of("icu_rules", "collation_version", "oid", "location");
+
+    /** PostgreSQL ignores case and punctuation in the name of an encoding, and 6 is the number of UTF8. */
+    private static final Set<String> UTF8 = Set.of("utf8", "unicode", "6");
+
+    /** @param owner the tenant's user */
+    static DatabaseOptions ofCreate(SiblingRequest request, String owner) {
+        request.options().keySet().stream()
+                .filter(option -> !ONLY_OF_CREATE.contains(option))
+                .forEach(DatabaseOptions::requireOfAlter);
+        request.option("owner").filter(role -> !role.equals(owner)).ifPresent(role -> {
+            throw new Refusal(
+                    Refusal.NOT_SUPPORTED,
+                    "role \"" + role + "\" cannot own a database",
+                    "The tenant's user owns each database, and each database has roles of its own.",
+                    "Leave out OWNER. Then connect to the new database, and create the role there.");
+        });
+        request.option("encoding").filter(name -> !isUtf8(name)).ifPresent(name -> {
+            throw new Refusal(
+                    Refusal.NOT_SUPPORTED,
+                    "encoding \"" + name + "\" is not supported",
+                    "Every database has the encoding UTF8. Set client_encoding to use another one in a session.");
+        });
+        word(request, "strategy", List.of("wal_log", "file_copy"));
+        DatabaseOptions options = read(request, request.option("template"), locale(request));
+        if (options.connectionLimit().filter(limit -> limit != -1).isPresent()) {
+            throw new Refusal(
+                    Refusal.NOT_SUPPORTED,
+                    "CREATE DATABASE does not support a connection limit",
+                    "Set it afterwards, with ALTER DATABASE.");
+        }
+        return options;
+    }
+
+    static DatabaseOptions ofAlter(SiblingRequest request) {
+        request.options().keySet().forEach(DatabaseOptions::requireOfAlter);
+        return read(request, Optional.empty(), Optional.empty());
+    }
+
+    private static DatabaseOptions read(SiblingRequest request, Optional<String> template, Optional<String> locale) {
+        request.option("tablespace").filter(name -> !name.equals("pg_default")).ifPresent(name -> {
+            throw new Refusal(
+                    "42704",
+                    "tablespace \"" + name + "\" does not exist",
+                    "Storage grows by itself, and there is one kind of it. Leave the tablespace out.");
+        });
+        return new DatabaseOptions(
+                template,
+                locale,
+                flag(request, "is_template", false),
+                flag(request, "allow_connections", true),
+                connectionLimit(request));
+    }
+
+    private static void requireOfAlter(String option) {
+        if (UNSUPPORTED.contains(option)) {
+            throw new Refusal(
+                    Refusal.NOT_SUPPORTED, "option \"" + option + "\" is not supported", "Leave the option out.");
+        }
+        if (!OF_ALTER.contains(option)) {
+            throw new Refusal("42601", "option \"" + option + "\" not recognized", "");
+        }
+    }
+
+    private static boolean isUtf8(String encoding) {
+        return UTF8.contains(encoding.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", ""));
+    }
+
+    /** With a provider other than the C library, LC_COLLATE does not decide the order. */
+    private static Optional<String> locale(SiblingRequest request) {
+        String provider = word(request, "locale_provider", List.of("libc", "icu", "builtin"))
+                .orElse("libc");
+        request.option("lc_ctype").ifPresent(DatabaseOptions::canonical);
+        Optional<String> named = request.option("icu_locale")
+                .or(() -> request.option("builtin_locale"))
+                .or(() -> request.option("lc_collate").filter(name -> provider.equals("libc")))
+                .or(() -> request.option("locale"))
+                .or(() -> request.option("lc_collate"));
+        if (named.isEmpty() && provider.equals("icu")) {
+            throw new Refusal(Refusal.INVALID_VALUE, "ICU locale must be specified", "Add ICU_LOCALE 'en-US'.");
+        }
+        return named.map(DatabaseOptions::canonical);
+    }
+
+    private static String canonical(String name) {
+        return DatabaseSetting.LOCALE
+                .type()
+                .parse(name.strip())
+                .orElseThrow(() -> new Refusal(
+                        "42809",
+                        "invalid locale name: \"" + name + "\"",
+                        "A locale must be " + DatabaseSetting.LOCALE.type().rule() + "."));
+    }
+
+    private static Optional<String> word(SiblingRequest request, String option, List<String> words) {
+        return request.option(option)
+                .map(given -> words.stream()
+                        .filter(given::equalsIgnoreCase)
+                        .findFirst()
+                        .orElseThrow(() -> new Refusal(
+                                Refusal.INVALID_VALUE,
+                                "invalid value for option \"" + option + "\": \"" + given + "\"",
+                                "Valid values are " + String.join(", ", words) + ".")));
+    }
+
+    private static Optional<Boolean> flag(SiblingRequest request, String option, boolean byDefault) {
+        return Optional.ofNullable(request.options().get(option)).map(value -> switch (value.toLowerCase(Locale.ROOT)) {
+            case "" -> byDefault;
+            case "true", "on", "1" -> true;
+            case "false", "off", "0" -> false;
+            default -> throw new Refusal("42601", option + " requires a Boolean value", "");
+        });
+    }
+
+    private static Optional<Integer> connectionLimit(SiblingRequest request) {
+        return Optional.ofNullable(request.options().get("connection_limit")).map(value -> {
+            if (!value.matches("|-1|\\d{1,9}")) {
+                throw new Refusal(Refusal.INVALID_VALUE, "invalid connection limit: " + value, "");
+            }
+            return value.isEmpty() ? -1 : Integer.parseInt(value);
+        });
+    }
+}

@@ -1,0 +1,60 @@
+package io.spg99.lifecycle.sibling;
+
+import io.netty.util.NetUtil;
+import io.spg99.compute.sibling.SiblingAnswer.Message;
+import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.compute.sibling.SiblingService;
+import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.wire.SqlError;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+
+/** A Gateway's directory that has a control node create {@code postgres} or {@code template1} at its first login. */
+public record MaintenanceLogins(TenantDirectory catalog, SiblingService service) implements TenantDirectory {
+
+    @Override
+    public CompletionStage<Optional<Tenant>> find(String pgUser) {
+        return catalog.find(pgUser);
+    }
+
+    @Override
+    public CompletionStage<Optional<Tenant>> find(String user, String database) {
+        return catalog.find(user, database);
+    }
+
+    @Override
+    public CompletionStage<Boolean> isAdministrator(String apiKey) {
+        return catalog.isAdministrator(apiKey);
+    }
+
+    @Override
+    public CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
+        if (!SiblingRows.MAINTENANCE.contains(database)) {
+            return catalog.create(pgUser, database, client);
+        }
+        Map<String, String> options = client instanceof InetSocketAddress socket && !socket.isUnresolved()
+                ? Map.of("client", NetUtil.toAddressString(socket.getAddress()))
+                : Map.of();
+        SiblingRequest request =
+                new SiblingRequest(UUID.randomUUID().toString(), pgUser, SiblingRequest.Kind.OPEN, database, options);
+        return service.ask(request, () -> true)
+                .thenApply(answer -> answer.message()
+                        .filter(message -> !message.sqlState().equals(Refusal.DUPLICATE))
+                        .map(message -> error(database, message)));
+    }
+
+    /** Tools go on with another database after 3D000, which is right while the platform cannot create this one. */
+    private static SqlError error(String database, Message message) {
+        return message.sqlState().equals(Refusal.WRONG_STATE)
+                ? new SqlError(
+                        Refusal.UNKNOWN_DATABASE,
+                        "database \"" + database + "\" does not exist",
+                        "It cannot be created: " + message.text() + ".")
+                : new SqlError(message.sqlState(), message.text(), message.hint());
+    }
+}

@@ -1,0 +1,106 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.compute.sibling.SiblingAnswer;
+import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.compute.sibling.SiblingRequest.Kind;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.sibling.SiblingContext;
+import io.spg99.lifecycle.sibling.SiblingStatements;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The rules of statements about other databases that concern a whole platform, over a real catalog. */
+class SiblingApiTest {
+
+    private final String root = new Secrets(new SecureRandom()).apiKey();
+    private final ApiServices services = TestServices.with(root, TreeMap::new);
+    private final TestApi api = TestApi.serve(services, root);
+    private final JsonNode tenant =
+            api.post("/v2/tenants", "{\"name\":\"acme\"}").json();
+    private final String app =
+            api.post("/v2/tenants/acme/dbs", "{\"name\":\"app\"}").text("id");
+
+    @AfterEach
+    void stop() {
+        api.close();
+        services.catalog().close();
+    }
+
+    /** Each call acts as another control node, which knows nothing of earlier requests. */
+    private SiblingAnswer answer(SiblingRequest request, boolean enabled, boolean repeated) {
+        SiblingApi shared = new SiblingApi(
+                services,
+                TestApi.SETTINGS,
+                new CatalogRequestServices(api.kit().system(), services),
+                SqlRoutes.with(api.kit().system(), services));
+        return new SiblingStatements(
+                        new SiblingContext(services.catalog(), services.databases(), shared, () -> true, enabled))
+                .answer(request, repeated)
+                .toCompletableFuture()
+                .join();
+    }
+
+    private String state(SiblingRequest request, boolean enabled, boolean repeated) {
+        return answer(request, enabled, repeated)
+                .message()
+                .map(SiblingAnswer.Message::sqlState)
+                .orElse("ok");
+    }
+
+    private SiblingRequest request(String id, Kind kind, String database) {
+        return new SiblingRequest(id, app, kind, database, Map.of());
+    }
+
+    private SiblingRequest login(String database, String client) {
+        return new SiblingRequest(
+                "login", tenant.path("pg_user").asText(), Kind.OPEN, database, Map.of("client", client));
+    }
+
+    @Test
+    void givenTheTrialPlan_whenSqlCreatesDatabases_thenAllButTheMaintenanceDatabasesCount() {
+        api.post("/v2/account/plan", "{\"plan\":\"trial\"}");
+
+        assertEquals("ok", state(login("postgres", "192.0.2.1"), true, false));
+        assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, false));
+        assertEquals("53400", state(request("2", Kind.CREATE, "third"), true, false));
+        assertEquals("ok", state(login("template1", "192.0.2.1"), true, false));
+    }
+
+    @Test
+    void givenARequestThatALostNodeCompleted_whenAnotherNodeGetsIt_thenItSucceedsAgain() {
+        assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, false));
+
+        assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, true));
+        assertEquals("42P04", state(request("2", Kind.CREATE, "second"), true, true));
+        assertEquals("ok", state(request("3", Kind.DROP, "gone"), true, true));
+        assertEquals("3D000", state(request("4", Kind.DROP, "gone"), true, false));
+    }
+
+    @Test
+    void givenThatAnOperatorTurnedItOff_whenSessionsAsk_thenNothingIsCreatedAndAListSaysWhatItLacks() {
+        api.post("/v2/tenants/acme/dbs", "{\"name\":\"other\",\"sql_managed\":true}");
+
+        assertEquals("42501", state(request("1", Kind.CREATE, "second"), false, false));
+        assertEquals("42501", state(request("2", Kind.DROP, "other"), false, false));
+        assertEquals("3D000", state(login("postgres", "192.0.2.1"), false, false));
+        SiblingAnswer list = answer(request("3", Kind.LIST, ""), false, false);
+        assertTrue(list.databases().isEmpty() && list.message().isPresent(), list::toString);
+        assertEquals(2, api.get("/v2/tenants/acme/dbs").json().path("total").asInt());
+    }
+
+    @Test
+    void givenAnAddressThatNoDatabaseAllows_whenItLogsInToPostgres_thenNothingIsCreated() {
+        api.send("PATCH", "/v2/tenants/acme/dbs/app", "{\"allowed_addresses\":[\"10.0.0.0/8\"]}");
+
+        assertEquals("3D000", state(login("postgres", "192.0.2.1"), true, false));
+        assertEquals(404, api.get("/v2/tenants/acme/dbs/postgres").status());
+        assertEquals("ok", state(login("postgres", "10.1.2.3"), true, false));
+    }
+}

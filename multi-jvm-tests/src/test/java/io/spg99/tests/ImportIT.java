@@ -87,7 +87,8 @@ class ImportIT {
         source.execute(database, """
                 DROP SCHEMA public; CREATE SCHEMA public; GRANT ALL ON SCHEMA public TO PUBLIC;
                 CREATE MATERIALIZED VIEW public.all_notes AS SELECT body FROM shop.note;
-                CREATE ROLE shop_auditor CREATEROLE VALID UNTIL '2100-01-01 UTC' IN ROLE pg_read_all_data;
+                CREATE ROLE shop_auditor CREATEROLE CREATEDB BYPASSRLS VALID UNTIL '2100-01-01 UTC'
+                    IN ROLE pg_read_all_data;
                 REVOKE EXECUTE ON FUNCTION extensions.show_trgm FROM PUBLIC;
                 CREATE EXTENSION postgres_fdw SCHEMA extensions;
                 CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'elsewhere.invalid');
@@ -116,7 +117,8 @@ class ImportIT {
                     UNION ALL SELECT rolname FROM pg_roles
                         WHERE rolname IN ('postgres', 'supabase_admin', 'rds_superuser')"""));
             assertEquals("t t 2100", FirstColumn.text(copy, """
-                    SELECT concat_ws(' ', rolcreaterole, pg_has_role(oid, 'pg_read_all_data', 'USAGE'),
+                    SELECT concat_ws(' ', rolcreaterole AND rolcreatedb AND rolbypassrls,
+                        pg_has_role(oid, 'pg_read_all_data', 'USAGE'),
                         extract(year FROM rolvaliduntil AT TIME ZONE 'UTC'))
                     FROM pg_roles WHERE rolname = 'shop_auditor'"""));
             assertEquals(1015, FirstColumn.number(copy, "SELECT nextval('ticket')"));
@@ -190,7 +192,7 @@ class ImportIT {
         source.createDatabase("checked", "ENCODING 'LATIN1' LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'");
         source.execute("checked", """
                 CREATE EXTENSION file_fdw; CREATE EXTENSION citext;
-                CREATE ROLE checked_old LOGIN BYPASSRLS PASSWORD 'md5d41d8cd98f00b204e9800998ecf8427e'
+                CREATE ROLE checked_old LOGIN BYPASSRLS REPLICATION PASSWORD 'md5d41d8cd98f00b204e9800998ecf8427e'
                     IN ROLE pg_checkpoint;
                 CREATE COLLATION pg_catalog."xx_XX" FROM "C";
                 CREATE UNLOGGED TABLE cache (id int);
@@ -223,7 +225,7 @@ class ImportIT {
                 "warning unlogged .*: public.cache\\.",
                 "warning replication .*: publication everything\\.",
                 "warning role .*MD5: .*checked_old.*",
-                "warning role .*checked_old \\(BYPASSRLS\\).*",
+                "warning role .*checked_old \\(REPLICATION\\).*",
                 "warning role .*checked_old in pg_checkpoint.*",
                 "warning setting .*: log_statement\\.",
                 "note role .*takes the place.*postgres.*",

@@ -103,7 +103,7 @@ class RecoveryIT {
             authority = Files.readString(Path.of(dev.get("gateway_ca")));
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
             key = create(dev, "/v2/keys", "{\"name\":\"deploy\"}");
-            create(dev, DATABASES, "{\"name\":\"unused\"}");
+            create(dev, DATABASES, "{\"name\":\"unused\",\"locale\":\"de\",\"sql_managed\":true}");
             create(dev, DATABASES, "{\"name\":\"asleep\"}");
             sql(dev, "asleep", "CREATE TABLE t AS SELECT 7 AS x; CREATE ROLE clerk LOGIN PASSWORD 'pencil'");
             BucketRecovery.branch(dev, "asleep", "preview");
@@ -169,6 +169,11 @@ class RecoveryIT {
             create(dev, DATABASES, "{\"name\":\"pointed\",\"from\":{\"database\":\"asleep\",\"at\":\"full\"}}");
             assertEquals("7", sql(dev, "pointed", "SELECT x FROM t"));
             sql(dev, "unused", "CREATE TABLE later AS SELECT 9 AS x");
+            JsonNode unused = dev.api().database("demo", "unused");
+            assertEquals("de", unused.path("locale").asText());
+            assertEquals("transaction", unused.path("role_pool_mode").asText());
+            assertTrue(unused.path("sql_managed").asBoolean());
+            assertEquals("t", sql(dev, "unused", "SELECT 'apfel' < 'Birne'"));
             assertEquals(
                     "[]",
                     dev.api().get("/v2/timelines/unknown").body().path("items").toString());

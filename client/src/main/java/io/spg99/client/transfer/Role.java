@@ -9,7 +9,7 @@ import java.util.Optional;
  * A role of the source.
  *
  * @param powerful it is a superuser or owns the database
- * @param lostAttributes those that no role can have here, such as BYPASSRLS
+ * @param lostAttributes those that the import cannot give it, such as SUPERUSER
  * @param verifier its stored password, if the source shows it
  */
 record Role(
@@ -18,6 +18,8 @@ record Role(
         boolean login,
         boolean inherit,
         boolean createRole,
+        boolean createDatabase,
+        boolean bypassRowSecurity,
         int connectionLimit,
         List<String> lostAttributes,
         Optional<String> validUntil,
@@ -27,7 +29,18 @@ record Role(
     /** A role of which only the name is known. */
     static Role named(String name) {
         return new Role(
-                name, false, false, true, false, -1, List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+                name,
+                false,
+                false,
+                true,
+                false,
+                false,
+                false,
+                -1,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     static List<Role> all(Connection source) throws SQLException {
@@ -37,9 +50,8 @@ record Role(
                 SELECT rolname, rolsuper OR oid = (SELECT datdba FROM pg_database WHERE datname = current_database()),
                     rolcanlogin, rolinherit, rolcreaterole, rolconnlimit,
                     concat_ws(' ',
-                        CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolcreatedb THEN 'CREATEDB' END,
-                        CASE WHEN rolreplication THEN 'REPLICATION' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END),
-                    rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid')
+                        CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolreplication THEN 'REPLICATION' END),
+                    rolvaliduntil::text, %s, shobj_description(oid, 'pg_authid'), rolcreatedb, rolbypassrls
                 FROM %s ORDER BY rolname
                 """.formatted(passwords ? "rolpassword" : "NULL", passwords ? "pg_authid" : "pg_roles");
         return Sql.list(
@@ -51,6 +63,8 @@ record Role(
                         row.getBoolean(3),
                         row.getBoolean(4),
                         row.getBoolean(5),
+                        row.getBoolean("rolcreatedb"),
+                        row.getBoolean("rolbypassrls"),
                         row.getInt(6),
                         row.getString(7).isEmpty()
                                 ? List.of()
@@ -70,6 +84,8 @@ record Role(
         return (login ? "LOGIN" : "NOLOGIN")
                 + (inherit ? "" : " NOINHERIT")
                 + (createRole ? " CREATEROLE" : "")
+                + (createDatabase ? " CREATEDB" : "")
+                + (bypassRowSecurity ? " BYPASSRLS" : "")
                 + " CONNECTION LIMIT " + connectionLimit
                 + validUntil.map(time -> " VALID UNTIL " + Sql.literal(time)).orElse("")
                 + (keepsPassword() ? " PASSWORD " + Sql.literal(verifier.orElseThrow()) : "");

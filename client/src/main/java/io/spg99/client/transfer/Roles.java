@@ -119,8 +119,8 @@ public final class Roles {
                         .toList(),
                 WARNING,
                 "role",
-                "These roles lose attributes that no role can have here",
-                "In place of BYPASSRLS, add a policy for the role: CREATE POLICY ... TO role USING (true)."));
+                "These roles lose attributes",
+                "No role can be a superuser. Give REPLICATION back after you have turned logical_replication on."));
         findings.addAll(Finding.about(
                 memberships.stream()
                         .filter(membership -> isKept(membership.member()) && !carries(membership))

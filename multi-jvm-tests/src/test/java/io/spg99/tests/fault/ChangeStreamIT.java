@@ -226,6 +226,26 @@ class ChangeStreamIT {
         database.await(json -> json.path("state").asText().equals("stopped"));
     }
 
+    @Test
+    void givenARoleWithReplication_whenItLogsIn_thenItCanCreateASlot() throws Exception {
+        database.execute("CREATE ROLE feeder LOGIN REPLICATION PASSWORD 'its-own-password'");
+        TestDatabase asRole = new TestDatabase(
+                platform,
+                database.tenant(),
+                database.name(),
+                database.id(),
+                database.timeline(),
+                "feeder." + database.user(),
+                "its-own-password");
+
+        try (Connection connection = LedgerConsumer.connect(asRole);
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE_REPLICATION_SLOT own LOGICAL test_decoding");
+        }
+
+        assertEquals(1, asRole.number("SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'own'"));
+    }
+
     private void change(String settings) {
         assertEquals(
                 200,

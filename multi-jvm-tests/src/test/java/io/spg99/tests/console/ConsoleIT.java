@@ -97,8 +97,10 @@ class ConsoleIT {
         login(api);
         browser.click("button", "Create database");
         browser.write("dialog input[name=name]", "shop");
+        browser.write("dialog input[name=locale]", "en_US.UTF-8");
         browser.click("dialog button", "Create");
         browser.see("h1", "demo / shop");
+        browser.see("form.settings input[name=locale][value='en-US']:disabled", "");
         browser.see(".now .state", "Asleep");
         browser.see(
                 ".facts dd", api.database("demo", "shop").get("postgres_build").asText());
